@@ -2,7 +2,7 @@ import type { TriageItem } from '../contract'
 import { incidentHref, objectHref, screenHref, workloadHref } from '../contract/plain'
 import { timeOf } from '../core/time/instant'
 import { objectName, stepAuthor, stepText } from '../format/explanation'
-import { isOutage } from '../format/problem'
+import { isOutage, withoutSubject } from '../format/problem'
 import { mapInBatches } from '../history/common/mapInBatches'
 import { outlineOf } from '../history/problems/read/problemOutline'
 import {
@@ -43,12 +43,7 @@ export function problemItems(source: WordSource, records: readonly ProblemRecord
       at < maxDiagnosed ? symptomSummary(source, worst) : shortSummary(worst),
       cause && briefStep(source, lead, cause),
     ])
-    // The subject already names the object and its namespace.
-    const named = `${worst.kind} ${worst.name} `
-    const symptom = (summary.startsWith(named) ? summary.replace(named, 'It ') : summary).replace(
-      / \(namespace \S+\)$/,
-      '',
-    )
+    const symptom = withoutSubject(summary, worst)
     return {
       id,
       type: 'problem',

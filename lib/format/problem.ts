@@ -22,12 +22,23 @@ const byReason = new Map([
   ['PodsTerminating', 'has a Pod that stays terminating'],
   ['NodeNotReady', 'has Pods on a failed Node'],
   ['ProgressDeadlineExceeded', 'cannot finish its rollout'],
+  ['PodsFailed', 'has Pods that failed'],
+  ['Failed', 'has failed'],
   ['JobFailed', 'has a failed run'],
   ['CronJobFailing', 'has a failed run'],
   ['CronJobMissed', 'has missed a run'],
   ['JobOverdue', 'has a run that is overdue'],
   ['CertificateExpired', 'has expired'],
   ['ComponentStopped', 'waits for a stopped control plane component'],
+])
+
+const ofPod = new Map([
+  ['PodsUnschedulable', 'cannot be scheduled'],
+  ['PodsCrashing', 'crashes'],
+  ['PodsNotReady', 'is not ready'],
+  ['PodsNotStarted', 'cannot start'],
+  ['PodsFailed', 'has failed'],
+  ['NodeNotReady', 'is on a failed Node'],
 ])
 
 const byType: Readonly<Record<Exclude<Symptom['type'], 'workload'>, string>> = {
@@ -46,9 +57,16 @@ const byType: Readonly<Record<Exclude<Symptom['type'], 'workload'>, string>> = {
 }
 
 /** Returns words such as "cannot pull its image". */
-export function symptomWords({ type, reason }: Pick<Symptom, 'type' | 'reason'>): string {
+export function symptomWords({ type, kind, reason }: Pick<Symptom, 'type' | 'kind' | 'reason'>): string {
   if (reason === 'ObjectsPileUp') return 'keep piling up'
-  return type === 'workload' ? (byReason.get(reason) ?? `is failing (${reason})`) : byType[type]
+  if (type !== 'workload') return byType[type]
+  return (kind === 'Pod' && ofPod.get(reason)) || (byReason.get(reason) ?? `is failing (${reason})`)
+}
+
+/** Shortens a symptom's summary for a place that already names its object and namespace. */
+export function withoutSubject(summary: string, { kind, name }: Pick<Symptom, 'kind' | 'name'>): string {
+  const named = `${kind} ${name} `
+  return (summary.startsWith(named) ? summary.replace(named, 'It ') : summary).replace(/ \(namespace \S+\)$/, '')
 }
 
 export function symptomTitle(symptom: Symptom): string {

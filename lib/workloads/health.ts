@@ -48,12 +48,12 @@ function reportedHealthOf(
   if (own.health === 'Suspended' || own.health === 'Degraded' || own.reason === 'Terminating') return own
   if (own.isScripted && own.health === 'Unknown') return own
   const has = (kind: StoredInsight['kind']) => insights.some((one) => one.kind === kind)
-  // A run has no progress deadline, so a container that cannot be created blocks it forever.
+  // A container that cannot be created needs a repair, and a run has no progress deadline that would say so.
   const isBlocked = insights.some(
     ({ kind, detail }) => kind === 'PodsNotReady' && /^(CreateContainer|ContainerCreating)/.test(detail),
   )
-  if (isBlocked && (cron !== null || (run !== null && run.phase !== 'finished')))
-    return assessment('Degraded', ['PodsNotReady'])
+  const isRunning = cron !== null || (run !== null && run.phase !== 'finished')
+  if (isBlocked && isRunning) return assessment('Degraded', ['PodsNotReady'])
   const lostPodFailure = failureOfLostPod(entry, last)
   if (cron !== null) {
     const stall = (['CronJobFailing', ...degradingInsights] as const).find(has) ?? lostPodFailure
@@ -77,6 +77,7 @@ function reportedHealthOf(
     (!isCustom || (counts?.available ?? counts?.ready) != null)
   const failure = trustsStatus ? undefined : (degradingInsights.find(has) ?? lostPodFailure)
   if (failure !== undefined) return assessment('Degraded', [failure])
+  if (isBlocked && stated.health === 'Progressing') return assessment('Degraded', ['PodsNotReady'])
   if (isHeldByTermination(entry, stated, insights)) return assessment('Degraded', ['PodsTerminating'])
 
   if (stated.health === 'Healthy' && job?.outcome === 'running') return assessment('Progressing', ['Running'])

@@ -10,7 +10,7 @@ import type { IncidentDetail, ProblemDetail } from '@/lib/contract'
 import { objectHref, screenHref, workloadHref } from '@/lib/contract/plain'
 import { objectName, shownSteps } from '@/lib/format/explanation'
 import { incidentDuration } from '@/lib/format/incident'
-import { fixHeading, noFixText } from '@/lib/format/problem'
+import { fixHeading, noFixText, withoutSubject } from '@/lib/format/problem'
 import { severityTone } from '@/lib/format/severity'
 import { NoCauseRows, StepRow } from '../explanation/CausePanel'
 import { RemedyRow } from '../explanation/RemedyRow'
@@ -31,12 +31,13 @@ export function ProblemIncident({ cluster, incident, problem }: Props & { readon
   const { nowMs } = useRange()
   useRangeAround(incident)
   const start = formatTimestamp(Date.parse(incident.from), nowMs)
+  const end = incident.to === null ? '' : `, until ${formatTimestamp(Date.parse(incident.to), nowMs)}`
   return (
     <div className="stack">
       <Headline
         tone={severityTone[incident.severity]}
         sentence={incident.title}
-        reasons={`Started ${start}, ${incident.to === null ? '' : 'lasted '}${incidentDuration(incident, nowMs)}.`}
+        reasons={`Started ${start}, ${incident.to === null ? '' : 'lasted '}${incidentDuration(incident, nowMs)}${end}.`}
         actions={
           <>
             <ReportMenu of={{ cluster, incident: incident.id }} />
@@ -128,7 +129,7 @@ function Objects({ cluster, problem: { objects } }: Props) {
                 {incidentDuration(object, nowMs)}
                 {periods > 1 && `, in ${periods} periods`}
               </span>
-              <p className="mid">{summary}</p>
+              <p className="mid">{withoutSubject(summary, object)}</p>
             </li>
           )
         })}

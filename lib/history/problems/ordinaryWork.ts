@@ -1,6 +1,8 @@
 import { minuteMs } from '../../core/time/lengths'
 import { keyTextOf } from '../../explain/objectHistory'
 import { livePodsOf } from '../../explain/ownership'
+import { isCordoned } from '../../kubernetes/dependencies/nodeFit'
+import { textIn } from '../../kubernetes/dependencies/paths'
 import { historyFor } from '../common/historyFor'
 import type { Look, SymptomFinding } from './candidate'
 
@@ -11,8 +13,8 @@ import type { Look, SymptomFinding } from './candidate'
 
 /** Controllers follow each other within this time. */
 const settleMs = 3_000
-/** The objects of an application are deleted one after the other, within this time. */
-const teardownMs = 30_000
+/** The objects of an application are created or deleted one after the other, within this time. */
+const batchMs = 30_000
 /** No built-in rule notifies sooner about the same type of symptom. */
 const patienceMs = ({ symptom }: SymptomFinding) => (symptom.type === 'webhook' ? 2 : 5) * minuteMs
 
@@ -41,13 +43,14 @@ export async function startingKeys({ scope: { reader }, cluster, point }: Look):
 export const followsStart = ({ causes, evidence }: SymptomFinding, starting: ReadonlySet<string>): boolean =>
   [...causes, ...evidence].some(({ key, change }) => change === null && starting.has(key))
 
-/** Whether a symptom follows from Pods that are starting, and for which nothing shows a failure. */
+/** Whether a symptom follows from Pods or Nodes that are starting, and for which nothing shows a failure. */
 export async function waitsForPods(
   look: Look,
   finding: SymptomFinding,
   starting: ReadonlySet<string>,
 ): Promise<boolean> {
   const { symptom, reason, causes, point } = finding
+  if (reason === 'NodeNotReady' && ['Node', 'DaemonSet'].includes(symptom.kind)) return isPlannedAbsence(look, finding)
   if (symptom.type !== 'workload') return symptom.type !== 'runaway' && followsStart(finding, starting)
   const isSlow = causes.length === 0 && ['PodsNotReady', 'PodsNotStarted'].includes(reason)
   if (symptom.key === null || !(reason === 'PodsUnschedulable' || (isSlow && starting.has(symptom.key)))) return false
@@ -66,6 +69,19 @@ export async function waitsForPods(
   return false
 }
 
+/** A drained Node is rebooted or removed, and a new one is not ready until its network is. */
+async function isPlannedAbsence(
+  { scope, cluster }: Look,
+  { symptom, causes, point }: SymptomFinding,
+): Promise<boolean> {
+  const key = causes[0]?.key ?? symptom.key ?? ''
+  const history = historyFor(scope, cluster, point, key)
+  const node = await history.at(key, point.revision)
+  if (node?.resource !== 'nodes') return false
+  const readyForMs = Date.parse(symptom.since) - Date.parse(textIn(node.object, 'metadata.creationTimestamp'))
+  return isCordoned(node.object) || readyForMs < batchMs
+}
+
 /** Whether a finding is still too young to be told from ordinary work. */
 export function mayBeOrdinary(finding: SymptomFinding, atMs: number): boolean {
   const { symptom, causes } = finding
@@ -76,6 +92,6 @@ export function mayBeOrdinary(finding: SymptomFinding, atMs: number): boolean {
   const mayPass = { route: isNew, autoscaler: isNew || root === undefined, drain: root === undefined }
   if (finding.waitsForPods || Object.entries(mayPass).some(([type, may]) => may && type === symptom.type))
     return ageMs < patienceMs(finding)
-  if (symptom.type === 'workload') return false
-  return ageMs < (root?.change?.op === 'delete' ? teardownMs : settleMs)
+  if (symptom.type === 'workload') return finding.reason === 'PodsNotStarted' && ageMs < batchMs
+  return ageMs < (root?.change?.op === 'delete' ? batchMs : settleMs)
 }

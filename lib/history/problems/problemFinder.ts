@@ -91,7 +91,12 @@ export class ProblemFinder {
     const due: { candidate: ProblemCandidate; dueMs: number; recheckMs: number }[] = []
     let probes = 0
     const isOutdated = async (finding: SymptomFinding | null) => {
-      if (finding?.waitsForPods && finding.symptom.type !== 'workload' && !followsStart(finding, starting)) return true
+      if (
+        finding?.waitsForPods &&
+        !['workload', 'node'].includes(finding.symptom.type) &&
+        !followsStart(finding, starting)
+      )
+        return true
       if (!finding?.isDiagnosed || tracked.includes(finding.symptom.type) || ++probes > maxProbes) return false
       const history = historyFor(look.scope, look.cluster, look.point, finding.symptom.key ?? '')
       return !(await hasSymptom(history, { ...finding.symptom, ...finding, point: storedPoint(finding.point) }))

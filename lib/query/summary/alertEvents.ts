@@ -59,9 +59,9 @@ function joined(event: Happening, alerts: readonly FiredAlert[]): Happening {
   const rules = [...groupBy(others.toSorted(bySeverity), ({ rule }) => rule)]
   return {
     ...event,
-    severity,
+    severity: event.leadsAlerts ? event.severity : severity,
     ...(others.some(({ labels }) => labels.incident !== undefined) && { outcome: 'Not yet seen to recover' }),
-    isOpen: event.isOpen || others.some(needsSomeone),
+    isOpen: event.isOpen || (!event.leadsAlerts && others.some(needsSomeone)),
     alerts: rules.map(([rule, own]) => ({ rule, isFiring: own.some(isFiring) })),
   }
 }

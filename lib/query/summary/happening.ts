@@ -39,6 +39,8 @@ export interface Happening {
   readonly sharedAs?: string
   /** Whether an alert is about this event. It then gets no row of its own. */
   readonly covers?: (alert: AcknowledgeableAlert) => boolean
+  /** Set if its alerts follow its state, and do not decide it. */
+  readonly leadsAlerts?: boolean
   readonly alerts?: SummaryEvent['alerts']
   readonly describe: () => Promise<{ readonly detail: string; readonly author?: string | null }>
 }

@@ -1,5 +1,6 @@
 import type { ExplanationStep } from '../../contract'
 import { incidentHref } from '../../contract/plain'
+import { minuteMs } from '../../core/time/lengths'
 import { keyTextOf } from '../../explain/objectHistory'
 import { stepAuthor, stepText } from '../../format/explanation'
 import { helmReleaseOf } from '../../format/helmRelease'
@@ -77,6 +78,9 @@ function involvedPart(deploy: Deploy | undefined, changeId: string, { episodes }
   return { rollouts, edits: deploy.edits.filter((edit) => ids.has(idOf(edit))) }
 }
 
+/** After a restart, an alert is held for over a minute. */
+const alertLagMs = 3 * minuteMs
+
 interface Taken {
   readonly deploy: Deploy | undefined
   readonly isRolledBack: boolean
@@ -105,7 +109,11 @@ function problemEvent(source: Source, record: ProblemRecord, outline: ProblemOut
     hasFailed: deploy !== undefined,
     outcome: `${toMs === null ? 'Open for' : ended} ${length}`,
     href: incidentHref(cluster.name, id),
-    covers: (alert) => changes.has(alert.changeId ?? '') || isAboutProblem(alert, record),
+    leadsAlerts: true,
+    // An alert that outlasts its incident for long still needs someone, so it gets a row of its own.
+    covers: (alert) =>
+      (alert.endsMs !== null || toMs === null || scope.nowMs - toMs < alertLagMs) &&
+      (changes.has(alert.changeId ?? '') || isAboutProblem(alert, record)),
     async describe() {
       const [blamed, repair] = await Promise.all([shown(cause), shown(fix)])
       const parts = [

@@ -6,6 +6,8 @@ import {
   faultOf,
   hullOf,
   isWorkload,
+  lagOf,
+  mayProgress,
   mayShow,
   mustShow,
   nameOf,
@@ -106,7 +108,7 @@ export class Judge {
       const incident = incidents.find((one) => this.#faultOfIncident(one) === fault)
       if (incident === undefined) this.#note(`${viewer} has no incident for ${fault.name}.`)
       else {
-        this.#times(`${viewer}, ${fault.name}: the incident`, incident, spans)
+        this.#times(`${viewer}, ${fault.name}: the incident`, incident, spans, fault)
         if (!summary.some(({ href }) => href.includes(`/incidents/${incident.id}`)))
           this.#note(`${viewer} lacks ${fault.name} in the summary.`)
       }
@@ -124,9 +126,10 @@ export class Judge {
       const due = own.find(({ span }) => mustShow(span, nowMs))
       if (due !== undefined) {
         const what = `${due.fault.name}: the workload`
-        if (health !== 'Degraded') this.#note(`${what} is ${health}, and not Degraded.`)
+        if (health !== 'Degraded' && !(health === 'Progressing' && mayProgress(due.fault)))
+          this.#note(`${what} is ${health}, and not Degraded.`)
         else this.#time(`${what}'s health begins`, healthSince, [due.span.fromMs, due.spans[0].fromMs])
-      } else if (!own.some(({ span }) => mayShow(span, nowMs))) {
+      } else if (!own.some(({ span, fault }) => mayShow(span, nowMs, lagOf(fault)))) {
         const isQuiet = nowMs > this.#day.endMs + patienceMs
         if (health !== 'Degraded' && (health === 'Healthy' || !isQuiet)) continue
         const fault = faultOf(this.#day, (object) => object.key === key, nowMs)
@@ -156,12 +159,13 @@ export class Judge {
     const what = `${fault.name}: the incident`
     const { objects, cause, fix } = incident.problem
     if (this.#ids.getOrInsert(fault, incident.id) !== incident.id) this.#note(`${what} has changed its ID.`)
-    this.#times(what, incident, spansOf(fault))
+    this.#times(what, incident, spansOf(fault), fault)
     for (const object of fault.objects) {
       const listed = objects.filter(({ key }) => key === object.key)
       if (listed.length === 0 && object.spans.some((span) => this.#hasLasted(span)))
         this.#note(`${what} lacks ${object.key}.`)
-      if (listed.length === 1) this.#times(`${what}'s ${listed[0].kind} ${listed[0].name}`, listed[0], object.spans)
+      if (listed.length === 1)
+        this.#times(`${what}'s ${listed[0].kind} ${listed[0].name}`, listed[0], object.spans, fault)
     }
     for (const { key, kind, name } of objects)
       if (!fault.objects.some((object) => object.key === key)) this.#note(`${what} has the unaffected ${kind} ${name}.`)
@@ -189,7 +193,8 @@ export class Judge {
       const items = byFault.get(fault) ?? []
       if (items.length > 1) this.#note(`${what} has ${items.length} rows for it.`)
       if (items.length === 0 && spansOf(fault).some((span) => mustShow(span, nowMs))) this.#note(`${what} lacks it.`)
-      if (items.length > 0 && !mayShow(timeOf(fault), nowMs)) this.#note(`${what} lists it while it does not exist.`)
+      if (items.length > 0 && !mayShow(timeOf(fault), nowMs, lagOf(fault)))
+        this.#note(`${what} lists it while it does not exist.`)
       for (const { since, cause } of items) {
         this.#time(`${what} says that it began`, since, [timeOf(fault).fromMs])
         const revision = cause && new URL(cause.href, 'https://scope.example').searchParams.get('to')
@@ -294,11 +299,11 @@ export class Judge {
   }
 
   /** Between two failures of a flapping fault, an incident can be either open or over. */
-  #times(what: string, { from, to }: { from: string; to: string | null }, all: readonly Span[]): void {
+  #times(what: string, { from, to }: { from: string; to: string | null }, all: readonly Span[], fault: Fault): void {
     const spans = all.filter(({ fromMs }) => fromMs <= this.#nowMs + toleranceMs)
     this.#time(`${what} begins`, from, [hullOf(all).fromMs])
     if (to === null || spans.length === 0) {
-      if (!mayShow(hullOf(all), this.#nowMs)) this.#note(`${what} is still open.`)
+      if (!mayShow(hullOf(all), this.#nowMs, lagOf(fault))) this.#note(`${what} is still open.`)
     } else if (spans.some((span) => mustShow(span, this.#nowMs))) this.#note(`${what} has ended too early.`)
     else {
       const past = spans.filter((span) => endOf(span) <= this.#nowMs)

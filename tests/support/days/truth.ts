@@ -19,8 +19,13 @@ export const timeOf = (fault: Fault) => hullOf(spansOf(fault))
 
 export const mustShow = (span: Span, nowMs: number) =>
   nowMs >= span.fromMs + patienceMs && nowMs < endOf(span) - toleranceMs
-export const mayShow = (span: Span, nowMs: number) =>
-  nowMs >= span.fromMs - toleranceMs && nowMs <= endOf(span) + toleranceMs
+export const mayShow = (span: Span, nowMs: number, lagMs = toleranceMs) =>
+  nowMs >= span.fromMs - toleranceMs && nowMs <= endOf(span) + lagMs
+
+/** A program that has crashed is not known to work until it has run for a while. Its stated end must still be right. */
+export const lagOf = ({ name }: Fault) => (name === 'ConfigMap edit' ? 60_000 : 0) + toleranceMs
+/** Kubernetes reports no failure for these Pods, so the manual calls their workload Progressing for some minutes. */
+export const mayProgress = ({ name }: Fault) => ['deleted ConfigMap', 'readiness port'].includes(name)
 
 /** Returns `namespace/name`, or the name of a cluster-scoped object. */
 export const nameOf = ({ key }: { key: string }) => key.replace(/^\/registry\/(services\/specs|[^/]+)\//, '')

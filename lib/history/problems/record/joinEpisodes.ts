@@ -15,11 +15,15 @@ const blames = ({ blame }: Episode, { key, revision }: StoredStep) =>
 const followsStart = (step: StoredStep | undefined, { revision }: Episode) =>
   step !== undefined && BigInt(step.revision) > BigInt(revision)
 
+/** A controller reports these when it gives up on an earlier symptom. */
+const outcomes = ['JobFailed', 'CronJobFailing', 'ProgressDeadlineExceeded']
+
 /** Whether `later` is another failure, although the object did not recover in between. */
 export function startsAnew(earlier: Episode, later: Episode): boolean {
   const blamed = blamedStep(earlier)
   if (later.fromMs <= earlier.fromMs || earlier.blame.group === later.blame.group) return false
   if (blamed !== undefined && blames(later, blamed)) return false
+  if (outcomes.includes(later.reason)) return false
   // A restart of failing Pods gives them a new suspect, but the same symptom.
   return followsStart(later.blame.causes[0], earlier) || (blamed !== undefined && earlier.reason !== later.reason)
 }
