@@ -94,6 +94,7 @@ const known = {
   21: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   22: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   23: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
+  24: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -413,6 +414,20 @@ describe('databases written by released versions', () => {
       runCli(['get', '/app/route', '--at', at, '--cluster', 'with-a-stop'], { env: { DATABASE_URL: databaseUrl } })
     expect((await valueAt('2027-01-04T09:30:00Z')).out).toContain('monday')
     expect((await valueAt('2027-01-04T10:03:00Z')).err).toContain('Choose a revision instead of the time: 2, 3, 4.')
+  })
+
+  it('keeps the Kubernetes incident of format 24 with its cause, fix and note', async () => {
+    const { databaseUrl } = unpackDatabase('24', temporaryFolder())
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const input = { cluster: 'with-problem', id: '20270108T000113Z-e67a8cfc' }
+    expect(incidentDetail.parse(await incident({ reader, nowMs: 4e12, version: '' }, input))).toMatchObject({
+      title: 'Deployment shop/payments cannot pull its image',
+      to: '2027-01-08T00:05:01.002Z',
+      problem: { cause: { user: 'ben@shop.example' }, fix: { user: 'ada@shop.example' } },
+      review: { by: 'ada', verdict: 'confirmed' },
+    })
   })
 
   it('keeps the repairs of format 23', async () => {
