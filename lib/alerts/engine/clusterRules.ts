@@ -7,6 +7,7 @@ import { lostSamplesOf } from '../evaluation/lostSamples'
 import { evaluateWithHolds, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertState, RuleState } from '../evaluation/ruleState'
 import { nextFiringMs } from '../evaluation/stateMachine'
+import { NotReady } from '../evaluation/states/state'
 import type { ChangeCounters, ClusterView, MetricView } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import type { EndReason, EndVerdict } from '../rules/endReasons'
@@ -59,6 +60,8 @@ interface RuleEntry {
   state: RuleState | null
   /** When this process first evaluated the rule's current measure. */
   firstCycleMs: number | null
+  /** Since when the rule's data has not been ready. */
+  waitingMs?: number | undefined
 }
 
 /** All clusters share the compiled form of a rule. */
@@ -66,6 +69,8 @@ const preparedRules = new WeakMap<EffectiveRule, PreparedRule>()
 const yieldEveryMs = 8
 /** A new rule that detects missing series waits up to this long (Prometheus' default rule interval) for samples. */
 const firstSamplesMs = 60_000
+/** A rule that waits for its data for no longer than this has no error. */
+const maxWaitMs = 60_000
 
 export class ClusterRules {
   readonly cluster: ClusterRef
@@ -162,6 +167,7 @@ export class ClusterRules {
           : { ...(await evaluateWithHolds(prepared, view, current.state, { maxStepMs })), records: [] }
         const result = await withCheckedEnds(update, nowMs, this.#verdictsOf(current, view))
         states[index] = result.state
+        current.waitingMs = undefined
         firingMs = Math.min(firingMs, nextFiringMs(effective.rule, result.state))
         const found = this.#rowsOf(current, result, nowMs)
         if (found.open.length > 0) open.set(effective.id, found.open)
@@ -173,7 +179,8 @@ export class ClusterRules {
       } catch (error) {
         // A rule that cannot be evaluated keeps its open alerts.
         if (last !== undefined) open.set(effective.id, last)
-        fail(effective.id, error)
+        current.waitingMs = error instanceof NotReady ? (current.waitingMs ?? nowMs) : undefined
+        if (current.waitingMs === undefined || nowMs - current.waitingMs > maxWaitMs) fail(effective.id, error)
       }
       if (performance.now() < yieldAtMs) continue
       await new Promise(setImmediate)

@@ -190,6 +190,8 @@ export function fakeReader(record: FakeRecord): StoreReader {
     horizons: () => read(() => []),
     operatorLog: () => read(() => []),
     verifyOperatorLog: () => read(() => ({ entries: 0, head: '', firstBad: null, holdsKnownHead: null })),
+    problems: () => read(() => []),
+    problemProgress: () => read(() => null),
     resourcesOf: () => read(() => []),
     storedValues: () => read(() => ({ keys: 0, recordedKeys: 0, examples: [], versions: 0, more: false })),
     prunedRanges: () => read(() => []),

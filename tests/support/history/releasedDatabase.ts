@@ -28,6 +28,8 @@ export function undoWordings(tables: DatabaseTables): void {
   tables.run('ALTER TABLE epoch DROP COLUMN continues')
   tables.run('ALTER TABLE alert DROP COLUMN wordings')
   tables.run('ALTER TABLE alert_transition DROP COLUMN wording')
+  tables.run('DROP TABLE problem')
+  tables.run('DROP TABLE problem_progress')
   tables.run('DROP TABLE earlier_text')
   tables.run('DROP TABLE change_count')
   tables.run('DROP TABLE auth_change')

@@ -125,3 +125,14 @@ it('analyzes the last seven days of a history that it meets first, and names the
   const early = await replay.request('summary', { from: at(2 * day), to: at(2.5 * day) })
   expect(early.lanes).toMatchObject([{ isRecorded: true, unanalyzed: [{ from: at(2 * day), to: at(2.5 * day) }] }])
 })
+
+it('lets a rule wait for the first search, and gives it an error only if that does not come', async () => {
+  const setup = [service('web'), endpoints(0, 'web', true)]
+  const day = await replayedCluster({ startMs, setup, writes: [endpoints(5, 'web', false)], withoutProblems: true })
+  await day.runUntil(startMs + 40_000)
+  expect(await day.reader.ruleErrors()).toEqual([])
+  await day.runUntil(startMs + 2 * minuteMs)
+  expect(await day.reader.ruleErrors()).toContainEqual(
+    expect.objectContaining({ error: expect.stringContaining('still being examined') }),
+  )
+})

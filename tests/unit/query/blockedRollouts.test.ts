@@ -1,7 +1,7 @@
 // @module-tag slow
 
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { workloadContext } from '@/lib/alerts/notify/message/objectContext'
+import { objectContext } from '@/lib/alerts/notify/message/objectContext'
 import { explain } from '@/lib/query/explain/explain'
 import { openSituations } from '../../support/history/recordedSituations'
 import { readRecording } from '../../support/history/situationRecording'
@@ -31,7 +31,7 @@ async function whileBlocked(name: string) {
   const history = await recordedUntil(atMs)
   const explanation = await history.ask(key)
   const alert = { cluster: 'prod', labels: { kind: explanation.kind, namespace, name: 'web' }, annotations: {} }
-  const { brief } = await workloadContext(history.scope, alert, new Date(atMs).toISOString(), false)
+  const { brief } = await objectContext(history.scope, alert, new Date(atMs).toISOString(), false)
   return { ...explanation, history, brief, blamed: cause?.changes[0].revision }
 }
 

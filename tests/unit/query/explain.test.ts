@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
-import { workloadContext } from '@/lib/alerts/notify/message/objectContext'
+import { objectContext } from '@/lib/alerts/notify/message/objectContext'
 import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { chainText } from '@/lib/format/explanation'
@@ -66,7 +66,7 @@ async function recorded(writes) {
   return {
     undo: (key, revision) => rollback(scopeOf(null), { cluster: 'prod', key, undo: String(revision) }),
     notified: (labels) =>
-      workloadContext(scopeOf(null), { cluster: 'prod', labels, annotations: {} }, 'now', true).then(
+      objectContext(scopeOf(null), { cluster: 'prod', labels, annotations: {} }, 'now', true).then(
         (found) => found?.surroundings ?? null,
       ),
     explain: async (key, namespaces = null, at = String(writes.at(-1)[0])) =>

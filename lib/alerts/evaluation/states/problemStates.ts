@@ -1,4 +1,3 @@
-import { AppError } from '@/lib/core/errors'
 import { widened } from '@/lib/core/time/timeSpan'
 import { episodesAt, outlineOf } from '@/lib/history/problems/read/problemOutline'
 import { openProblems, pastProblems } from '@/lib/history/problems/read/storedProblems'
@@ -6,7 +5,7 @@ import type { ClusterRow, StoreReader } from '@/lib/store'
 import { denialWindowMs, type Episode, isOpenEpisode, type ProblemRecord } from '@/lib/store/interfaces/problems'
 import { quoteOf } from '../../rules/wording'
 import type { Measured } from '../measured'
-import type { RecordedState, StateRange } from './state'
+import { NotReady, type RecordedState, type StateRange } from './state'
 
 /**
  * Measures the age in seconds of each symptom of one type, from the stored incidents. A symptom is a failing Kubernetes
@@ -27,7 +26,7 @@ export const problemSeconds = (type: Episode['type']): RecordedState => ({
     // Thrown during the evaluation, an error fails only this rule, and its open alerts stay open.
     if (isUnfinished)
       return () => {
-        throw new AppError('NOT_COVERED', 'Objects are still being examined. This rule continues afterwards.')
+        throw new NotReady('Objects are still being examined. This rule continues afterwards.')
       }
     return ({ nowMs }) => records.flatMap((record) => measure(record, episodesAt(record), type, nowMs))
   },

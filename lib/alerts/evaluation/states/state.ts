@@ -1,4 +1,5 @@
 import type { AlertStateName, StreamTopic } from '@/lib/contract'
+import { AppError } from '@/lib/core/errors'
 import type { ClusterRef, StoreReader } from '@/lib/store'
 import type { TallyOptions } from '../changeTally'
 import type { Measured } from '../measured'
@@ -62,3 +63,10 @@ export interface ChangeCountState {
 
 export type StateSource = SampledState | RecordedState | ChangeCountState
 export type StateTable = Readonly<Record<AlertStateName, StateSource>>
+
+/** Thrown by a state whose data is still being derived, as after every start. */
+export class NotReady extends AppError {
+  constructor(message: string) {
+    super('NOT_COVERED', message)
+  }
+}

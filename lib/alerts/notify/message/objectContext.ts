@@ -23,6 +23,7 @@ export async function objectContext(
   at: string,
   quoteValues: boolean,
 ): Promise<Context | null> {
+  if ((alert.labels.name ?? alert.annotations.run ?? alert.labels.component) === undefined) return null
   const cluster = await clusterOf(scope, alert.cluster)
   const point = await resolveTimedPoint(scope, cluster, at, {})
   const source = { scope, cluster, point }

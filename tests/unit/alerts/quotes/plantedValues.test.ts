@@ -133,7 +133,21 @@ it('has the words that format 19 stored, and omits a value once it has expired',
     const keyOf = ({ channel, title, text }) => `${channel} ${title} ${text}`
     return JSON.parse(json).sort((a, b) => keyOf(a).localeCompare(keyOf(b)))
   }
-  expect(sorted(asThen(messages.filter(isOld)))).toEqual(sorted(withTitles))
+  // Format 19 searched for problems once a minute, so it sent their alerts at other times and in other groups.
+  const ofProblems = new Set(expected.alerts.filter((one) => one.annotations.problem).map(({ rule }) => rule))
+  const comparable = (json: string) => {
+    const { exact, regrouped } = Object.groupBy(sorted(json), ({ alerts = [] }) =>
+      alerts.some(({ labels }) => ofProblems.has(labels.alertname)) ? 'regrouped' : 'exact',
+    )
+    const texts = regrouped.flatMap(({ channel, alerts }) =>
+      alerts.flatMap(({ labels, annotations: { problem: _, ...annotations } }) =>
+        Object.entries(annotations).map((one) => `${channel} ${textOf(labels)} ${one}`),
+      ),
+    )
+    const timeless = texts.map((text) => text.replace(/\(\S+ UTC\)|\d+(?= copies)|(?<=converged for) .*/g, ''))
+    return { exact, texts: [...new Set(timeless)].sort() }
+  }
+  expect(comparable(asThen(messages.filter(isOld)))).toEqual(comparable(withTitles))
   const shown = quoting(planted.reader, planted.nowMs())
   const textsOf = (alerts) =>
     alerts
