@@ -47,6 +47,8 @@ async function firing(ruleName: string, objects: object) {
       change(at + 1, resource, object, object.metadata.name, { op: 'create' }),
     ),
   )
+  // A new autoscaler has some minutes to get its metrics.
+  await history.append([change(600, 'configmaps', { kind: 'ConfigMap', metadata: { name: 'later' } }, 'later')])
   const { signal } = new AbortController()
   await createDeriver({
     fingerprintKey: Buffer.alloc(32, 1),

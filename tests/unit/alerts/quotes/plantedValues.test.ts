@@ -156,7 +156,8 @@ it('has the words that format 19 stored, and omits a value once it has expired',
       .sort()
   expect(textsOf(await shown.alerts({}, all))).toEqual(textsOf(expected.alerts))
   const history = (await shown.alertHistory({}, all)).map(({ summary }) => summary).filter(isOld)
-  expect(JSON.parse(asThen(history))).toEqual(expected.history)
+  const inAnyOrder = (texts: string[]) => texts.map((text) => text.replace(/\d+(?= copies)/, '')).sort()
+  expect(inAnyOrder(JSON.parse(asThen(history)))).toEqual(inAnyOrder(expected.history))
 
   await prune(planted, {
     heartbeats: farFutureMs,

@@ -23,7 +23,7 @@ describe('navigation', () => {
   it.each<[Partial<Grant>, string]>([
     [{}, 'overview incidents members metrics revisions workloads history keys alerts settings'],
     [{ clusters: ['prod'] }, 'overview incidents members metrics revisions workloads history keys alerts settings'],
-    [{ namespaces: ['shop'] }, 'overview workloads history keys alerts'],
+    [{ namespaces: ['shop'] }, 'overview incidents workloads history keys alerts'],
   ])('shows only the sections that the grant %j permits', (limits, ids) => {
     const grant: Grant = { role: 'viewer', clusters: null, namespaces: null, ...limits }
     expect(
