@@ -77,6 +77,10 @@ export function workloadHref(cluster: string, item: WorkloadName & { readonly gr
   return screenHref(cluster, workloadScreen(workloadName(item)), {}, shared)
 }
 
+/** The page of the operation that has this change, such as `e1-42`. */
+export const operationHref = (cluster: string, changeId: string): string =>
+  screenHref(cluster, `history/operations/${encodeURIComponent(changeId)}`)
+
 export const recoveryHref = (cluster: string): string => `${screenHref(cluster, 'members')}#recovery`
 
 export const maintenanceHref = (cluster: string): string => `${screenHref(cluster, 'members')}#maintenance`
