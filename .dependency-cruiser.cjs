@@ -196,6 +196,7 @@ const folderOrders = {
     'problems',
     'workloads',
     'delivery',
+    'operations',
     'restore',
     'changes',
     'recovery',

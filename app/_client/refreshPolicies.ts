@@ -82,7 +82,8 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   value: { everyMs: 1000 },
   ledger: { everyMs: 2000, isSum: true },
   changeTimes: { everyMs: 2000, isSum: true },
-  release: { everyMs: 2000 },
+  // An incident and a rollout's end can follow without another change.
+  changeOperation: { topics: ['workloads', 'problems'], everyMs: 5000 },
   applications: { everyMs: 3000 },
   releases: { everyMs: 5000 },
   explain: { everyMs: 5000 },

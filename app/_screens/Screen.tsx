@@ -34,6 +34,7 @@ const loaders: Readonly<Record<ScreenId, () => Promise<ScreenComponent>>> = {
   'workloads/:kind/:namespace/:name': async () => (await import('./workloads/workload/WorkloadScreen')).WorkloadScreen,
   history: async () => (await import('./history/HistoryScreen')).HistoryScreen,
   'history/object': async () => (await import('./history/object/ObjectScreen')).ObjectScreen,
+  'history/operations/:id': async () => (await import('./history/operation/OperationScreen')).OperationScreen,
   'history/requests': async () => (await import('./history/requests/RequestsScreen')).RequestsScreen,
   'history/users': async () => (await import('./history/users/AuthChangesScreen')).AuthChangesScreen,
   keys: async () => (await import('./keys/KeysScreen')).KeysScreen,

@@ -100,6 +100,9 @@ export const firstQueries: Partial<Record<ScreenPath, (address: ScreenAddress) =
       activity: logTotalsQuery(cluster.name, range),
     }
   },
+  'history/operations/:id': ({ cluster, parts: [id = ''] }) => ({
+    changeOperation: apiQuery('changeOperation', { cluster: cluster.name, id }),
+  }),
   keys({ client, cluster, search }) {
     const branch = { prefix: search.get('prefix') ?? '' }
     const root = { cluster: cluster.name, at: 'now', branch, pages: 1, isRoot: true, count: 0 }

@@ -47,6 +47,7 @@ const entries = {
   'workloads/:kind/:namespace/:name': {},
   history: { tab: ['Changes', 'changes'] },
   'history/object': {},
+  'history/operations/:id': {},
   compare: { tab: ['Compare', 'compare'], section: 'history', keywords: 'diff rollback restore' },
   'history/requests': {
     tab: ['Requests', 'requests'],

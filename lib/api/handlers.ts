@@ -102,6 +102,7 @@ export const handlers = {
   alertRule: async () => (await import('./alerts/alertRules')).alertRule,
   changeAlertRule: async () => (await import('./alerts/alertRules')).changeAlertRule,
   deleteAlertRule: async () => (await import('./alerts/alertRules')).deleteAlertRule,
+  changeOperation: async () => withCaveats((await import('../query/operations/changeOperation')).changeOperation),
   releases: async () => withCaveats((await import('../query/delivery/releases')).releases),
   release: async () => withCaveats((await import('../query/delivery/release')).release),
   gitops: async () => (await import('../query/delivery/gitops')).gitops,

@@ -1,9 +1,11 @@
 import { prefixRange } from '../core/text/keyBytes'
+import { labelsIn, metadataOf } from '../kubernetes/decode/identity'
 import { labelsOf, objectIn, textIn } from '../kubernetes/dependencies/paths'
+import { syncSourceOf } from '../kubernetes/dependencies/syncs'
 import type { ChangeRow } from '../store/store'
 import { keyTextOf, type ObjectHistory } from './objectHistory'
 import { type Release, releaseIn, releasePrefix } from './rules/release'
-import type { ObjectChange } from './version'
+import type { ObjectChange, ObjectVersion } from './version'
 
 /** Finds the run of Helm that made a write, from the `status` labels of the release's Secrets. */
 
@@ -18,7 +20,7 @@ const actions = new Map([
   ['uninstalling', 'uninstall'],
 ])
 /** Helm creates the namespace and CRDs, and deletes old revisions, at most this long before it records a run. */
-const preparationMs = 10_000
+export const preparationMs = 10_000
 /** Helm's default time limit for a hook. */
 const hookMs = 300_000
 /** The writes to Secrets that are searched for the start of a run. */
@@ -34,23 +36,62 @@ export function annotatedRelease({ before, after }: ObjectChange): Omit<Release,
 export const isHelmHook = ({ before, after }: ObjectChange): boolean =>
   objectIn((after ?? before)?.object, 'metadata.annotations')['helm.sh/hook'] !== undefined
 
-async function runIn(history: ObjectHistory, row: ChangeRow): Promise<HelmRun | null> {
-  const release = releaseIn(row)
+export const namesRelease = (change: ObjectChange): boolean =>
+  releaseIn(change.row) !== null || annotatedRelease(change) !== null || isHelmHook(change)
+
+/** A program that has Helm as a library writes the Secret and the objects under its own name. */
+async function runIn(history: ObjectHistory, row: ChangeRow, client: string): Promise<HelmRun | null> {
+  const release = /^$|helm/i.test(client) || client === row.manager ? releaseIn(row) : null
   const secret = release && (await history.at(keyTextOf(row), row.revision))
   const action = actions.get(textIn(labelsOf(secret?.object), 'status'))
   return release === null || action === undefined ? null : { ...release, action }
 }
 
+const helmReleases = 'helmreleases.helm.toolkit.fluxcd.io'
+
+/** Flux keeps the Secrets of a release beside its HelmRelease, also if it installs into another namespace. */
+async function storageOfFlux(history: ObjectHistory, change: ObjectChange, target: string): Promise<string[]> {
+  const { row, revision, before, after } = change
+  const metadata = metadataOf((after ?? before)?.object ?? {})
+  const source = syncSourceOf(row.name, labelsIn(metadata, 'labels'), {})
+  const isForTarget = ({ object }: ObjectVersion) => textIn(object, 'spec.targetNamespace') === target
+  // A hook has no labels that name its HelmRelease.
+  const found =
+    source?.resource === helmReleases
+      ? [await history.get(helmReleases, source.namespace, source.name, revision)]
+      : (await history.all(helmReleases, null, revision)).filter(isForTarget)
+  return found.flatMap((one) => {
+    const named = ['spec', 'status'].map((part) => textIn(one?.object, `${part}.storageNamespace`)).find(Boolean)
+    return named ?? one?.namespace ?? []
+  })
+}
+
 /** `client` is the write's field manager or user agent, and is empty if both are unknown. */
 export async function helmRunOf(history: ObjectHistory, change: ObjectChange, client: string): Promise<HelmRun | null> {
+  const { row } = change
+  if (/^kubectl/.test(client) || !(/helm/i.test(client) || namesRelease(change))) return null
+  const release = releaseIn(row) ?? annotatedRelease(change)
+  const namespace = release?.namespace ?? (row.resource === 'namespaces' ? row.name : row.namespace)
+  const run = await runWithSecretsIn(history, change, client, namespace)
+  if (run !== null || namespace === null || client !== 'helm-controller') return run
+  const others = new Set(await storageOfFlux(history, change, namespace)).difference(new Set([namespace]))
+  const runs = await Promise.all([...others].map((one) => runWithSecretsIn(history, change, client, one)))
+  const [only = null, ...more] = runs.filter((one) => one !== null)
+  return more.length === 0 ? only : null
+}
+
+async function runWithSecretsIn(
+  history: ObjectHistory,
+  change: ObjectChange,
+  client: string,
+  namespace: string | null,
+) {
   const { row, revision, atMs } = change
   const own = releaseIn(row)
   const release = own ?? annotatedRelease(change)
-  if (client === '' ? release === null && !isHelmHook(change) : !/helm/i.test(client)) return null
-  const namespace = release?.namespace ?? (row.resource === 'namespaces' ? row.name : row.namespace)
   const prefix = namespace === null ? '' : `${releasePrefix}${release === null ? '' : `${release.name}.v`}`
   const keyRange = prefixRange(history.keyOf('secrets', namespace, prefix))
-  const runsIn = (rows: readonly ChangeRow[]) => Promise.all(rows.map((one) => runIn(history, one)))
+  const runsIn = (rows: readonly ChangeRow[]) => Promise.all(rows.map((one) => runIn(history, one, client)))
   const onlyRunIn = async (rows: readonly ChangeRow[]) => {
     const [run = null, ...others] = (await runsIn(rows)).filter((one) => one !== null)
     return others.every((one) => one.name === run?.name && one.namespace === run.namespace) ? run : null

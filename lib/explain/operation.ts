@@ -5,7 +5,7 @@ import { isGone } from '../kubernetes/dependencies/paths'
 import { isSyncManager, syncSourceOf, toolManagers } from '../kubernetes/dependencies/syncs'
 import type { CausalStep } from './chain'
 import { isByPerson } from './follow'
-import { annotatedRelease, helmRunOf } from './helmRun'
+import { annotatedRelease, helmRunOf, namesRelease } from './helmRun'
 import { readObjectChange } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
 import { lastDeployed, releaseIn } from './rules/release'
@@ -25,7 +25,7 @@ export const derivedResources = [
 ]
 /** The limits on each side of a change. More are scanned than read, because other writers can be in between. */
 const maxWrites = 100
-export const maxScanned = 500
+const maxScanned = 500
 
 export async function changeAt(
   history: ObjectHistory,
@@ -35,8 +35,9 @@ export async function changeAt(
   return row && readObjectChange(history, row)
 }
 
-/** Rules out the writes of controllers without reading their values. {@link writerOf} decides about the others. */
-export function mayJoinOperation({ manager, by }: Pick<Change, 'manager' | 'by'>): boolean {
+/** Rules out the writes of controllers without further reads. {@link writerOf} decides about the others. */
+export function mayJoinOperation({ manager, by }: Pick<Change, 'manager' | 'by'>, change: ObjectChange): boolean {
+  if (namesRelease(change)) return true
   if (manager === null || (by !== undefined && !by.user.startsWith('system:'))) return true
   return /kubectl|helm/i.test(`${manager} ${by?.tool}`) || isSyncManager(manager)
 }
@@ -55,7 +56,8 @@ export async function writerOf(history: ObjectHistory, change: ObjectChange) {
     title,
     author,
     run,
-    id: JSON.stringify([tool, author, parts]),
+    /** Only a command needs its author, because the others are known by their release or Application. */
+    id: JSON.stringify([tool, tool === 'command' && author, parts]),
     atMs: request?.atMs ?? row.atMs,
   })
   if (run !== null) return writer('helm', `Helm ${run.action} of ${run.name}, revision ${run.version}`, run)
@@ -88,17 +90,15 @@ async function undoneWrite(history: ObjectHistory, change: ObjectChange) {
   const { tool, atMs, run, author, id } = found
   // A retry starts from the same deployed revision as the attempt that failed.
   const writer =
-    run === null ? id : JSON.stringify([author, run.name, await lastDeployed(history, run, change.revision)])
+    run === null
+      ? JSON.stringify([author, id])
+      : JSON.stringify([author, run.name, await lastDeployed(history, run, change.revision)])
   return { change, writer, tool, atMs, key: change.key, isCreation: false }
 }
 
-/** Returns the writes that belong to a change's operation, oldest first. They include the change. */
-export function operationOf(
-  history: ObjectHistory,
-  change: ObjectChange,
-  within: 'namespace' | 'cluster' = 'namespace',
-): Promise<ObjectChange[]> {
-  return history.cached(`operation ${change.revision} ${within}`, async () => {
+/** Returns the writes of a change's operation in its namespace, oldest first. They include the change. */
+export function operationOf(history: ObjectHistory, change: ObjectChange): Promise<ObjectChange[]> {
+  return history.cached(`operation ${change.revision}`, async () => {
     const { revision, atMs, row } = change
     const own = await undoneWrite(history, change)
     if (own === null) return [change]
@@ -108,14 +108,14 @@ export function operationOf(
       significances: ['spec', 'metadata'] as const,
       fromMs: atMs - spanMs,
       toMs: atMs + spanMs,
-      ...(within === 'namespace' && row.namespace !== null && { namespaces: [row.namespace] }),
+      ...(row.namespace !== null && { namespaces: [row.namespace] }),
     }
     const writesOn = async (order: 'asc' | 'desc') => {
       const side = order === 'asc' ? { fromRevision: revision + 1n } : { toRevision: revision - 1n }
       const similar = (await history.changes({ ...filter, ...side }, maxScanned, order))
-        .filter((one) => within === 'cluster' || one.namespace === row.namespace)
+        .filter((one) => one.namespace === row.namespace)
         .filter((one) => (one.manager ?? row.manager) === (row.manager ?? one.manager))
-        .slice(0, within === 'cluster' ? maxScanned : maxWrites)
+        .slice(0, maxWrites)
       return Promise.all(similar.map(async (one) => undoneWrite(history, await readObjectChange(history, one))))
     }
     const writes = [...(await writesOn('desc')).reverse(), own, ...(await writesOn('asc'))]

@@ -7,7 +7,7 @@ import { groupBy } from '../core/groupBy'
 
 export interface ChangeEntry<T extends Change = Change> {
   /** A `batch` changes the same fields of many objects once, or is a person's loop. Nothing shows that it is noise. */
-  readonly kind: 'change' | 'operation' | 'batch' | 'rewrites' | 'first-read' | 'events'
+  readonly kind: 'change' | 'operation' | 'batch' | 'rewrites' | 'series' | 'first-read' | 'events'
   /** The newest of `changes`, which gives the entry its place in the list. */
   readonly change: T
   /** Newest first. */
@@ -23,7 +23,9 @@ export const foldedWithinMs = minRewrites.other * maxRewritePauseMs
 /** An operator with many objects fills a page before it returns to the first one. */
 const minRewrittenObjects = 20
 /** Two quick commands look like one, and two rows say more than their count. */
-const minWrites = { helm: 2, sync: 2, command: 3, drain: 2, renewal: 2 }
+const minWrites = { helm: 2, sync: 2, command: 3, drain: 2, renewal: 2, transaction: 2 }
+/** This many plain keys that come or go under one prefix, with no longer pause, are a series. */
+const series = { minKeys: 10, maxPauseMs: 60_000 }
 /** A search that finds one or two objects of the first read shows their names. */
 const minFirstRead = 3
 
@@ -42,7 +44,12 @@ function groupsOf<T>(items: readonly T[], idOf: (item: T) => string | undefined)
 }
 
 /** Returns the operations with several writes. `changes` and each operation are sorted newest first. */
-export function operationsIn<T extends Change>(changes: readonly T[]): T[][] {
+export const operationsIn = <T extends Change>(changes: readonly T[]): T[][] =>
+  operationsOfAnySize(changes).filter(
+    (writes) => writes.length >= minWrites[writes[0]?.grouping?.operation?.tool ?? 'command'],
+  )
+
+export function operationsOfAnySize<T extends Change>(changes: readonly T[]): T[][] {
   const byWriter = groupBy(changes, ({ grouping }) => grouping?.operation?.writer)
   const hasEviction = (drain: string, atMs: number) =>
     byWriter.get(drain)?.some(({ at }) => Math.abs(Date.parse(at) - atMs) <= operationPauseMs.drain)
@@ -54,16 +61,23 @@ export function operationsIn<T extends Change>(changes: readonly T[]): T[][] {
     const isCreation = change.op === 'create' && !operation?.isHook
     return operation === undefined ? null : { ...operation, key: keyOf(change), isCreation }
   })
-    .filter((writes) => writes.length >= minWrites[writes.at(-1)?.grouping?.operation?.tool ?? 'command'])
+    .flatMap(byKnownAuthor)
     .map((writes) => writes.reverse())
 }
 
+/** A release or a sync stays whole if the audit log lacks some of its writes. But anyone can use its field manager. */
+function byKnownAuthor<T extends Change>(writes: T[]): T[][] {
+  const authorOf = ({ by }: T) => (by === undefined || by.certainty === 'oneOf' ? '' : `${by.user} ${by.actingAs}`)
+  const authors = groupBy(writes, authorOf)
+  return authors.size - Number(authors.has('')) > 1 ? [...authors.values()] : [writes]
+}
+
 /** Splits writes, newest first, wherever they paused for too long to be noise. */
-function sustained<T extends Change>(writes: readonly T[]): T[][] {
+function sustained<T extends Change>(writes: readonly T[], maxPauseMs = maxRewritePauseMs): T[][] {
   const bursts: T[][] = []
   for (const [at, write] of writes.entries()) {
     const pauseMs = Date.parse(writes[at - 1]?.at ?? '') - Date.parse(write.at)
-    if (pauseMs <= maxRewritePauseMs) bursts.at(-1)?.push(write)
+    if (pauseMs <= maxPauseMs) bursts.at(-1)?.push(write)
     else bursts.push([write])
   }
   return bursts
@@ -88,14 +102,14 @@ function rewritesIn<T extends Change>(changes: readonly T[]): T[][] {
     grouping?.operation === undefined && !grouping?.rewrite?.isByPerson && manager !== null
   const bursts = groupsOf(changes, ({ grouping }) => grouping?.rewrite?.id)
     .flatMap(byAuthor)
-    .flatMap(sustained)
+    .flatMap((similar) => sustained(similar))
   return bursts.map((similar) => {
     const byObject = groupsOf(similar, keyOf)
     const writer = similar.every(isAutomation) ? 'automation' : 'other'
     if (writer === 'automation' && byObject.length >= minRewrittenObjects) return similar
     const repeated = new Set(
       byObject
-        .flatMap(sustained)
+        .flatMap((own) => sustained(own))
         .filter(({ length }) => length >= minRewrites[writer])
         .flat(),
     )
@@ -106,8 +120,14 @@ function rewritesIn<T extends Change>(changes: readonly T[]): T[][] {
 const isNoise = (group: readonly Change[]) =>
   group.length >= 2 * countObjects(group) && !group.some(({ grouping }) => grouping?.rewrite?.isByPerson)
 
-/** `changes` must be sorted newest first. */
-export function entriesOf<T extends Change>(changes: readonly T[]): ChangeEntry<T>[] {
+/** Returns the runs of plain keys that were created or deleted under one prefix, such as the jobs of a queue. */
+export const seriesIn = <T extends Change>(changes: readonly T[]): T[][] =>
+  groupsOf(changes, ({ name, op, key }) => (name === null && op !== 'update' ? key?.match(/^.+\//s)?.[0] : undefined))
+    .flatMap((similar) => sustained(similar, series.maxPauseMs))
+    .filter((run) => countObjects(run) >= series.minKeys)
+
+/** `changes` must be sorted newest first. A short list, which has no room for a row per key, asks `withSeries`. */
+export function entriesOf<T extends Change>(changes: readonly T[], { withSeries = false } = {}): ChangeEntry<T>[] {
   const groups = new Map<T, ChangeEntry<T>>()
   const add = (kind: ChangeEntry['kind'], group: readonly T[]) => {
     const entry = group[0] && { kind, change: group[0], changes: group }
@@ -119,6 +139,7 @@ export function entriesOf<T extends Change>(changes: readonly T[]): ChangeEntry<
   // Rewrites come first, because each round of a script that runs kubectl is also a command.
   for (const group of rewritesIn(related)) add(isNoise(group) ? 'rewrites' : 'batch', group)
   for (const group of operationsIn(related.filter((change) => !groups.has(change)))) add('operation', group)
+  for (const group of seriesIn(withSeries ? changes.filter((change) => !groups.has(change)) : [])) add('series', group)
   for (const group of groupsOf(changes, (change) => (groups.has(change) ? undefined : eventIdOf(change))))
     if (group.length > 1) add('events', group)
   return changes
@@ -135,6 +156,7 @@ export function mayContinue({ kind, changes }: ChangeEntry, oldest: Change | und
   const tool = first.grouping?.operation?.tool
   if (kind !== 'operation' || tool === undefined)
     return Date.parse(first.at) - Date.parse(oldest.at) <= maxRewritePauseMs
+  if (tool === 'transaction') return first.revision === oldest.revision && first.ordinal > 0
   // A run of Helm begins with the creation of its Secret.
   if (changes.some(({ op, name }) => op === 'create' && name?.startsWith('sh.helm.release.'))) return false
   return Date.parse(first.at) - Date.parse(oldest.at) <= operationPauseMs[tool]

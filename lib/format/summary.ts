@@ -29,7 +29,8 @@ export function countTexts(lanes: readonly SummaryLane[]): string[] {
   return counted.flatMap((name) => {
     const [one, many] = nouns[name]
     const isOther = name === 'deploys' && totalOf('failedDeploys') > 0
-    return totalOf(name) === 0 ? [] : plural(totalOf(name), isOther ? `other ${one}` : one, many)
+    const bound = lanes.some(({ atLeast }) => atLeast?.includes(name)) ? 'at least ' : ''
+    return totalOf(name) === 0 ? [] : bound + plural(totalOf(name), isOther ? `other ${one}` : one, many)
   })
 }
 

@@ -25,12 +25,18 @@ import { Steps } from './Steps'
  * large for that, it is downloaded from the export endpoint.
  */
 export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryParams<'rollback'> }) {
-  const [withRelated, setWithRelated] = useState(false)
+  const [withRelated, setWithRelated] = useState(what.related === 'true')
+  const [isAlone, setAlone] = useState(false)
   const [isWhole, setWhole] = useState(false)
   const [isDeclined, setDeclined] = useState(false)
   const { undo, ...selection } = what
   const isUndo = undo !== undefined && !isWhole
-  const point = undo === undefined ? {} : isWhole ? { at: String(BigInt(undo) - 1n) } : { undo }
+  const point =
+    undo === undefined
+      ? {}
+      : isWhole
+        ? { at: String(BigInt(undo) - 1n) }
+        : ({ undo, only: isAlone ? 'true' : undefined } as const)
   const input = { cluster, ...selection, ...point, related: withRelated ? 'true' : 'false' } as const
   const query = useApi('rollback', input, {
     gcTime: 0,
@@ -95,7 +101,14 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
           </Button>
         </p>
       )}
-      {(hasConflict || isWhole) && (
+      {plan.transaction !== undefined && (
+        <p>
+          <Button onClick={() => setAlone(!isAlone)}>
+            {isAlone ? `Undo all ${plural(plan.transaction, 'key')} of its transaction` : 'Undo only one key'}
+          </Button>
+        </p>
+      )}
+      {((hasConflict && (isAlone || plan.transaction === undefined)) || isWhole) && (
         <p>
           <Button onClick={() => setWhole(!isWhole)}>
             {isWhole ? 'Undo only this change' : 'Restore the whole earlier version'}

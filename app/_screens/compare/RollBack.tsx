@@ -47,7 +47,7 @@ export function RollBack({
         <div className="panel-head">
           <h2>
             {when === undefined
-              ? 'Undo this change'
+              ? `Undo this ${'isWholeOperation' in target ? 'operation' : 'change'}`
               : `Roll back to ${revision === null ? when : `revision ${revision}`}`}{' '}
             in {target.cluster}
           </h2>

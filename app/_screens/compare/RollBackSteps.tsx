@@ -27,14 +27,16 @@ export type RollBackTarget = { readonly cluster: string; readonly at: string; re
   | { readonly named: KeyName; readonly fileName: string; readonly time: string }
   | { readonly scope: Scope; readonly isPlain?: boolean }
   /** Rolls back the change that revision `at` made to this key. */
-  | { readonly undoKey: KeyName }
+  | { readonly undoKey: KeyName; readonly isWholeOperation?: boolean }
 )
 
 export function RollBackSteps(target: RollBackTarget) {
   if ('named' in target) return <KeySteps {...target} />
   const { cluster, at, epoch } = target
-  if ('undoKey' in target)
-    return <ManifestSteps cluster={cluster} what={{ ...keyParams(target.undoKey), undo: at, epoch }} />
+  if ('undoKey' in target) {
+    const related = target.isWholeOperation ? 'true' : undefined
+    return <ManifestSteps cluster={cluster} what={{ ...keyParams(target.undoKey), undo: at, epoch, related }} />
+  }
   const { scope } = target
   if (target.isPlain) {
     return (

@@ -17,6 +17,7 @@ import { type FilterActions, useHistoryFilters } from './filters/useHistoryFilte
 import { AuthorNote } from './log/AuthorNote'
 import { ChangesPanel } from './log/ChangesPanel'
 import { ExportMenu } from './log/ExportMenu'
+import { FoundOperations } from './log/OperationParts'
 import { SearchLimitNote } from './log/SearchLimitNote'
 import { useChangeLog } from './log/useChangeLog'
 import { useHistogram } from './log/useHistogram'
@@ -53,6 +54,7 @@ function History({ cluster, actions }: { cluster: string; actions: FilterActions
       <FilterBar cluster={cluster} actions={actions} hiddenNoise={histogram.hiddenNoise}>
         <ExportMenu cluster={cluster} params={params} />
       </FilterBar>
+      <FoundOperations cluster={cluster} text={params.q} />
       <SearchLimitNote log={log} />
       <AuthorNote cluster={cluster} filters={filters} log={log.query.data} />
       {range.state.zoom !== null && filters.noise && isClusterWide(filters) && (

@@ -1,4 +1,5 @@
 import type { Change } from '@/lib/contract'
+import { operationHref } from '@/lib/contract/plain'
 
 /**
  * Identifies a change in a URL. The forms are `4388091427`, `4388091427.2` for a later change in the same transaction,
@@ -26,6 +27,10 @@ export function formatChangeId(change: Pick<Change, 'epoch' | 'revision' | 'ordi
   const epoch = change.epoch === newestEpoch ? '' : `e${change.epoch}-`
   return `${epoch}${change.revision}${change.ordinal === 0 ? '' : `.${change.ordinal}`}`
 }
+
+/** The page of a change's operation. Its ID always has the epoch, because the link must last. */
+export const operationHrefOf = (cluster: string, change: Pick<Change, 'epoch' | 'revision' | 'ordinal'>): string =>
+  operationHref(cluster, formatChangeId(change, 0))
 
 export function matchesChangeId(change: Change, id: ChangeId, newestEpoch: number): boolean {
   return change.revision === id.revision && change.ordinal === id.ordinal && change.epoch === (id.epoch ?? newestEpoch)

@@ -4,7 +4,7 @@ import type { Change } from '@/lib/contract'
 import { objectHref, screenHref } from '@/lib/contract/plain'
 import { type ChangeEntry, entriesOf } from '@/lib/format/changeEntries'
 import { helmReleaseOf } from '@/lib/format/helmRelease'
-import { formatChangeId } from '../history/changeId'
+import { formatChangeId, operationHrefOf } from '../history/changeId'
 import { objectNameParts } from '../history/objectNames'
 import { separateConfiguration } from './recentConfigChanges'
 
@@ -21,8 +21,11 @@ export function editNameParts(change: Change): ReturnType<typeof objectNameParts
 }
 
 /** The page with the diff of an edit. */
-export const editHref = (cluster: string, entry: ChangeEntry): string =>
-  entry.kind === 'change' ? objectHref(cluster, entry.change, { to: entry.change.revision }) : groupHref(cluster, entry)
+export function editHref(cluster: string, entry: ChangeEntry): string {
+  const { kind, change, changes } = entry
+  if (kind === 'operation') return operationHrefOf(cluster, changes.at(-1) ?? change)
+  return kind === 'change' ? objectHref(cluster, change, { to: change.revision }) : groupHref(cluster, entry)
+}
 
 /** Opens History with the group expanded. The range covers the group, because it can be older than the default one. */
 function groupHref(cluster: string, { change, changes }: ChangeEntry): string {
@@ -32,7 +35,6 @@ function groupHref(cluster: string, { change, changes }: ChangeEntry): string {
     fromMs: secondOf(changes.at(-1) ?? change) - 60_000,
     toMs: secondOf(change) + 1000,
   } as const
-  const selected = changes.find((edit) => helmReleaseOf(edit) === null) ?? change
   const { range } = urlStateParams({ range: span, zoom: null, axis: 'time', pausedAtMs: null })
-  return screenHref(cluster, 'history', { at: formatChangeId(selected, 0), range })
+  return screenHref(cluster, 'history', { at: formatChangeId(change, 0), range })
 }

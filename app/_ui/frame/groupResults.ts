@@ -8,10 +8,12 @@ import {
   leaderChangeHref,
   leaderChangeId,
   objectHref,
+  operationHref,
   screenHref,
   workloadHref,
 } from '@/lib/contract/plain'
 import { leaderMoveText } from '@/lib/format/leaderMove'
+import { operationTitle } from '@/lib/format/operationText'
 import type { IconName } from '../Icon'
 
 export interface PaletteItem {
@@ -109,6 +111,15 @@ export function groupResults(
           label: item.namespace === null ? item.name : `${item.namespace}/${item.name}`,
           note: note(cluster, [item.kind, item.health]),
           href: workloadHref(cluster, item),
+        })),
+      ),
+      group('Operations', ({ cluster, search }) =>
+        (search?.operations ?? []).map((one) => ({
+          id: `operation ${cluster} ${one.id}`,
+          icon: 'history',
+          label: operationTitle(one),
+          note: note(cluster, [formatTimestamp(Date.parse(one.from), nowMs)]),
+          href: operationHref(cluster, one.id),
         })),
       ),
       group('Compare', ({ cluster, search }) =>

@@ -49,7 +49,8 @@ export const navSections: readonly NavSection[] = sections.map((one) => ({
 }))
 
 /** False for screens that do not depend on the time range. */
-export const hasRange = (path: ScreenPath): boolean => !/^(settings|record|alerts(?!\/(firing|history)))/.test(path)
+export const hasRange = (path: ScreenPath): boolean =>
+  !/^(settings|record|history\/operations|alerts(?!\/(firing|history)))/.test(path)
 
 /** Returns the sections that a user may see. All are returned while the user is unknown. */
 export function visibleSections(

@@ -29,6 +29,7 @@ import { leaderChanges } from './leaderChanges'
 import { logs } from './logs'
 import { mcp } from './mcp'
 import { migrateStore } from './migrateStore'
+import { operation } from './operation'
 import { purge } from './purge'
 import { recover } from './recover'
 import { report } from './report'
@@ -62,6 +63,7 @@ export const commands: readonly Command[] = [
   workloads,
   explain,
   changes,
+  operation,
   history,
   keys,
   get,

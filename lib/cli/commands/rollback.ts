@@ -11,7 +11,7 @@ import { queryCommand } from '../queryCommand'
 import { saveManifest, saveOnce } from '../saveRollback'
 import { quietly, type Source } from '../source/source'
 import { visibleLines } from '../terminal/visibleText'
-import { parseRevisionOrTime } from '../timeOptions'
+import { epochOption, parseRevisionOrTime } from '../timeOptions'
 import { colorizeDiff } from './diff'
 
 const conflictCode = 4
@@ -36,6 +36,7 @@ export const rollback = queryCommand(
     options: {
       undo: { value: 'REV', help: 'roll back the change that this revision made to KEY' },
       at: { value: 'REV|TIME', help: 'restore the whole state at a revision (12345) or a time (1h, 2026-01-31 14:00)' },
+      ...epochOption,
       namespace: {
         short: 'n',
         value: 'NAME',
@@ -44,6 +45,7 @@ export const rollback = queryCommand(
       app: { value: 'NAME', help: 'restore only this application of the namespace' },
       patch: { help: 'save the undo as a JSON patch of only KEY, even if Helm or a sync made the change' },
       related: { help: 'also undo the writes that seem to be from the same command' },
+      only: { help: 'undo only the plain key KEY, and not the other keys of its transaction' },
       'dry-run': { help: 'do not save the manifest' },
       ...clusterOption,
     },
@@ -63,14 +65,21 @@ export const rollback = queryCommand(
       throw badRequest('--patch', '--patch needs KEY, and cannot be used with --at.')
     if (more.related && (at !== undefined || more.patch))
       throw badRequest('--related', '--related cannot be used with --at or --patch.')
+    if (more.only && at !== undefined) throw badRequest('--only', '--only cannot be used with --at.')
     const { name } = await chosenCluster(source, cluster)
     const keyName = key === undefined ? null : await resolveKey(source, name, key, namespace)
     const point =
       keyName !== null && undo === undefined && at === undefined
         ? await latestEdit(source, name, keyName)
-        : { undo, at: parseRevisionOrTime(at, 'at') }
+        : { undo, epoch: more.epoch, at: parseRevisionOrTime(at, 'at') }
     const related = more.related ? 'true' : undefined
-    const request = { cluster: name, ...(keyName ?? { namespace, app }), ...point, related }
+    const request = {
+      cluster: name,
+      ...(keyName ?? { namespace, app }),
+      ...point,
+      related,
+      only: more.only ? 'true' : undefined,
+    }
     const plain = await source.request('rollback', request)
     const needsSeals = more.patch ? plain.sealed && !plain.patch : plain.advice.some(({ kind }) => kind === 'sealed')
     const opened = needsSeals
@@ -117,6 +126,7 @@ export const rollback = queryCommand(
       if (kind === 'conflict') reportConflict(text)
       else terminal.note(visibleLines(`Warning: ${text}`))
     if (hasConflict) terminal.note('To restore a whole version, use --at with that revision.')
+    if (response.transaction && !more.only) terminal.note('To undo only this key of the transaction, use --only.')
     if (patch?.file && advice.some(({ kind }) => kind === 'later-changes'))
       terminal.note(`To keep the later changes, use --undo ${patch.revision} --patch.`)
     if (response.related && !more.related)

@@ -4,6 +4,7 @@ import { badRequest } from '../../core/errors'
 import { clusterProblems, formatHealth, formatHealthWithCount } from '../../format/clusterHealth'
 import { outdatedWarnings } from '../../format/outdated'
 import { chosenCluster } from '../chosenCluster'
+import { chosenOperation } from '../chosenOperation'
 import { diffWithoutManagedFields, latestChangeRange } from '../commands/diff'
 import { readClusterStatus } from '../commands/status'
 import { withoutManagedFields } from '../managedFields'
@@ -197,6 +198,26 @@ export const tools: Readonly<Record<string, Tool>> = {
         return page(call, input.limit, (limit) => call.source.request('allChanges', { ...input, limit }))
       const name = await nameOf(call, input.cluster)
       return page(call, input.limit, (limit) => call.source.request('changes', { ...input, cluster: name, limit }))
+    },
+  ),
+  operation: tool(
+    'Get one Helm run, GitOps sync, command or etcd transaction: its author, the diff of each change, its outcome and the incidents that it caused. If a commit or release has several, the newest is shown, and others lists the rest.',
+    {
+      cluster,
+      of: z.string().min(1).describe('The revision or ID of any of its changes, a Git commit, or a Helm release.'),
+      ...paging,
+    },
+    async ({ of, cursor, ...input }, call) => {
+      const name = await nameOf(call, input.cluster)
+      const { id, others } = await chosenOperation(call.source, name, of)
+      return page(call, input.limit, async (limit) => {
+        const response = await call.source.request('changeOperation', { cluster: name, id, limit, cursor })
+        const items = response.items.map(({ change: { grouping: _, ...change }, diff }) => ({
+          change,
+          unified: diff?.unified ?? null,
+        }))
+        return { ...response, items, others }
+      })
     },
   ),
   auth_changes: tool(

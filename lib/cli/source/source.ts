@@ -16,6 +16,8 @@ export const queryEndpoints = [
   'history',
   'diff',
   'compare',
+  'changeOperation',
+  'search',
   'blame',
   'author',
   'rollback',

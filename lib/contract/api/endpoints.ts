@@ -119,6 +119,7 @@ import {
 import { changeFeedInput, changeFeedResponse } from '../history/changeFeed'
 import { compareQuery, compareResponse, exportQuery } from '../history/compare'
 import { groupingParams } from '../history/grouping'
+import { changeOperationQuery, changeOperationResponse } from '../history/operation'
 import { redactionResponse } from '../history/redaction'
 import { aboutResponse, retentionPolicy, retentionPreview, retentionResponse } from '../history/retention'
 import { rollbackQuery, rollbackResponse } from '../history/rollback'
@@ -763,6 +764,14 @@ export const endpoints = {
     'Delete a custom rule, or reset a built-in rule and return it',
     ruleParams,
     z.object({ rule: alertRule.nullable() }),
+  ),
+  changeOperation: readsHistory(
+    clusterEndpoint(
+      routes.changeOperation,
+      'Get the release, sync, command or transaction that a change is part of, with its diff and outcome',
+      changeOperationQuery,
+      changeOperationResponse,
+    ),
   ),
   releases: readsHistory(
     clusterEndpoint(routes.releases, 'List the revisions of Helm releases', none, releasesResponse),

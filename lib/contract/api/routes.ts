@@ -72,6 +72,7 @@ export const routes = {
   ledger: { path: '/api/v1/clusters/{cluster}/ledger', ...viewerOfAll },
   search: { path: '/api/v1/clusters/{cluster}/search', ...viewer },
   changes: { path: '/api/v1/clusters/{cluster}/changes', ...viewer },
+  changeOperation: { path: '/api/v1/clusters/{cluster}/change-operation', ...viewer },
   changeTimes: { path: '/api/v1/clusters/{cluster}/change-times', ...viewer },
   keys: { path: '/api/v1/clusters/{cluster}/keys', ...viewer },
   value: { path: '/api/v1/clusters/{cluster}/value', ...viewer },

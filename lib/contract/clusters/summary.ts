@@ -40,7 +40,7 @@ export const summaryEvent = z.object({
   from: time.nullable().describe('Null for a failed check, which describes the present.'),
   to: time.nullable().describe('Null if it has not ended.'),
   title: z.string(),
-  outcome: z.string().describe('How it ended, or that it has not. Empty for an edit.'),
+  outcome: z.string().describe('How it ended, or that it has not. Empty for most edits.'),
   detail: z.string(),
   author: z.string().nullable(),
   alerts: z
@@ -66,6 +66,7 @@ export type SummaryCounts = z.infer<typeof counts>
 export const summaryLane = z.object({
   cluster: clusterName,
   counts,
+  atLeast: z.array(counts.keyof()).optional().describe('The counts that stopped at a limit, so that there are more.'),
   worst: z.object({ state: eventState, severity }).nullable().describe('Of its first event. Null if it has none.'),
   marks: z
     .array(summaryEvent.pick({ kind: true, severity: true, to: true, title: true }).extend({ from: time }))

@@ -8,9 +8,13 @@ export const changeGrouping = z.object({
     .describe('Equal for the keys that were found when the recording of one epoch began.'),
   operation: z
     .object({
-      writer: z.string().describe('Equal for writes by one author with one client, for one release or application.'),
-      tool: z.enum(['helm', 'sync', 'command', 'drain', 'renewal']),
+      writer: z.string().describe('Equal for the writes of one command, release, Application or transaction.'),
+      tool: z.enum(['helm', 'sync', 'command', 'drain', 'renewal', 'transaction']),
       title: z.string(),
+      release: z
+        .object({ namespace: z.string(), name: z.string(), version: z.number().int(), action: z.string() })
+        .optional()
+        .describe('Set for a run of Helm. Its action is install, upgrade, rollback or uninstall.'),
       isHook: z.literal(true).optional().describe('Set for a hook of Helm, which one run can create twice.'),
       rank: z
         .number()

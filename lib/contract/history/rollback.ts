@@ -17,7 +17,13 @@ export const rollbackQuery = exportQuery.omit({ format: true, owned: true, pinne
     .enum(['true', 'false'])
     .optional()
     .describe(
-      'With `undo`, whether to roll back the writes in that namespace that seem to be from the same command. The default is false.',
+      'With `undo`, whether to roll back the writes that seem to be from the same command. The default is false.',
+    ),
+  only: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe(
+      'With `undo` and a plain key, whether to leave out the other keys of its transaction. The default is false.',
     ),
 })
 
@@ -75,6 +81,11 @@ export const rollbackResponse = z.object({
     .describe('The objects that the commands change.'),
   unchanged: z.number().int().describe('The number of objects in the file that already have this state.'),
   related: z.number().int().optional().describe('The number of other objects that `related=true` covers, if any.'),
+  transaction: z
+    .number()
+    .int()
+    .optional()
+    .describe('The number of keys that the revision wrote, if there are several.'),
   sealed: z.boolean().optional().describe('True if the commands or the patch lack a credential that `unseal` opens.'),
   truncated: z.boolean().describe('True if the file changes more objects than are listed, or may do so.'),
   notes: z

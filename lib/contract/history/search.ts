@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { int64, keyFields, time } from '../api/common'
 import { leaderClassifications } from '../clusters/leaderTransition'
 import { change } from './change'
+import { operationHeading } from './operation'
 
 export const searchQuery = z.object({
   q: z
@@ -43,6 +44,7 @@ export const searchResponse = z.object({
       }),
     )
     .describe('The newest leader changes, if q contains their term, a member name or "leader".'),
+  operations: z.array(operationHeading).describe('The newest syncs of the commit, or runs of the Helm release, in q.'),
   storedIncidents: z
     .array(z.object({ id: z.string(), title: z.string(), from: time, to: time.nullable() }))
     .describe('The newest incidents that have this ID, or whose title and objects contain all of the terms.'),

@@ -58,7 +58,7 @@ export const releaseResponse = releaseRevision.extend({
   changes: z
     .array(change)
     .describe('Changes to the objects and hooks of the release during the operation, oldest first.'),
-  truncated: z.boolean().describe('True if only the first 1,000 changes during the operation were examined.'),
+  truncated: z.boolean().describe('True if the operation is so large that it can have more changes.'),
   workloads: z.array(
     z.object({
       item: workloadItem.describe('The state before the next operation on the release, or the current state.'),

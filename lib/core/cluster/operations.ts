@@ -1,11 +1,18 @@
-/** Decides which writes form one operation. The overview, History, messages and rollbacks all use this rule. */
+/** Decides which writes form one operation. Every screen, message and rollback uses this rule (ADR 0260). */
 
 /** The longest pause between two writes of one operation. A drain waits for disruption budgets. */
-export const operationPauseMs = { helm: 3_600_000, sync: 30_000, command: 1_000, drain: 1_800_000, renewal: 3_600_000 }
+export const operationPauseMs = {
+  transaction: 0,
+  helm: 3_600_000,
+  sync: 30_000,
+  command: 1_000,
+  drain: 1_800_000,
+  renewal: 3_600_000,
+}
 export type OperationTool = keyof typeof operationPauseMs
 
 export interface OperationWrite {
-  /** Equal for writes by one author with one client, for one release or application. */
+  /** Equal for writes by one author with one client, for one release or application, or for one revision of etcd. */
   readonly writer: string
   readonly tool: OperationTool
   readonly atMs: number

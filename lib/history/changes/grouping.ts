@@ -63,7 +63,9 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
     const mayBeGrouped = isEditOrRoutine(item) || (item.resource === 'pods' && significance === 'status')
     if (significance !== 'spec' && significance !== 'metadata' && !(mayBeGrouped && isByPerson(item, people)))
       return item
-    if (!isKubernetesObject(item) && (item.op !== 'update' || (writes.get(item.key) ?? 0) < minPlainWrites)) return item
+    const transaction = transactionOf(cluster, item)
+    if (!isKubernetesObject(item) && (item.op !== 'update' || (writes.get(item.key) ?? 0) < minPlainWrites))
+      return transaction ? { ...item, grouping: transaction } : item
     const isSettled = scope.nowMs - Date.parse(item.at) > settleMs || !/helm/i.test(manager ?? 'helm')
     const age = isSettled || !isKubernetesObject(item) ? null : Math.floor(scope.nowMs / recheckMs)
     // A new redaction rule changes `redacted` or the summary, so the names of hidden fields are not served again.
@@ -86,8 +88,16 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
         typeof item.key === 'string' ? await groupingOf(historyOf(epoch, item.key), item, item.key, people) : {}
       known.set(id, grouping, JSON.stringify(grouping).length)
     }
+    if (transaction) return { ...item, grouping: { ...grouping, ...transaction } }
     return grouping.operation || grouping.rewrite || grouping.drain ? { ...item, grouping } : item
   })
+}
+
+/** etcd gives the writes of a transaction one revision. So does a read of all keys, to the deletions that it finds. */
+function transactionOf({ id }: ClusterRow, item: Change): ChangeGrouping | null {
+  if (isKubernetesObject(item) || item.origin !== 'watch') return null
+  const writer = `${id}-${item.epoch}-${item.revision}`
+  return { operation: { writer, tool: 'transaction', title: 'Transaction', atMs: Date.parse(item.at) } }
 }
 
 async function groupingOf(
@@ -104,8 +114,7 @@ async function groupingOf(
   }
   const grouping: ChangeGrouping = {}
   const isObject = isKubernetesObject(item)
-  const mayJoin = isObject && mayJoinOperation(item)
-  const row = mayJoin || item.op === 'update' ? await history.rowAt(key, BigInt(item.revision)) : null
+  const row = isObject || item.op === 'update' ? await history.rowAt(key, BigInt(item.revision)) : null
   if (row === null || String(row.revision) !== item.revision || history.isRelisted(row)) return grouping
   const drainOf = (cordon: ChangeRow) => idOf(authors, 'drain', String(cordon.revision))
   if (isCordon(row)) grouping.drain = drainOf(row)
@@ -115,14 +124,15 @@ async function groupingOf(
     grouping.operation = { writer: drainOf(cordon), tool: 'drain', title, atMs: row.atMs }
   }
   if (cordon !== null || !isEditOrRoutine(item)) return grouping
-  const change = mayJoin ? await readObjectChange(history, row) : null
-  const writer = change && (await writerOf(history, change))
+  const change = isObject ? await readObjectChange(history, row) : null
+  const writer = change && mayJoinOperation(item, change) ? await writerOf(history, change) : null
   if (change !== null && writer !== null) {
-    const { tool, title, atMs } = writer
+    const { tool, title, atMs, run } = writer
     grouping.operation = {
-      writer: idOf(authors, writer.id),
+      writer: idOf(tool === 'command' && authors, writer.id),
       tool,
       title,
+      ...(run !== null && { release: run }),
       atMs,
       ...importanceOf(change, tool !== 'command'),
     }

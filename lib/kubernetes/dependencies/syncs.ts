@@ -16,9 +16,14 @@ export interface SyncSource {
 
 /** The field managers of a sync. `argocd-server` is not one: it writes the edits that users make in Argo CD's UI. */
 export const toolManagers = { 'Argo CD': /^argocd-(application-)?controller$/, Flux: /^(kustomize|helm)-controller$/ }
+export const syncManagers = [
+  'argocd-controller',
+  'argocd-application-controller',
+  'kustomize-controller',
+  'helm-controller',
+]
 
-export const isSyncManager = (manager: string | null): boolean =>
-  Object.values(toolManagers).some((pattern) => pattern.test(manager ?? ''))
+export const isSyncManager = (manager: string | null): boolean => syncManagers.includes(manager ?? '')
 
 export { isHook } from '../decode/hook'
 

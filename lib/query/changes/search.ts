@@ -14,17 +14,19 @@ import type { ClusterRow, FoundKey } from '../../store/store'
 import { readsRange } from '../caveats/reads'
 import { kindNames } from '../common/kinds'
 import { searchIncidents } from '../incidents/searchIncidents'
+import { findOperations } from '../operations/findOperations'
 
 export async function search(scope: Scope, input: InputOf<'search'>): Promise<AnswerOf<'search'>> {
   const cluster = await clusterOf(scope, input.cluster)
   await readsRange(scope, cluster, { significances: ['spec', 'metadata'] })
-  const [objects, changes, incidents, storedIncidents] = await Promise.all([
+  const [objects, changes, incidents, storedIncidents, operations] = await Promise.all([
     objectsOf(scope, cluster, input),
     changesOf(scope, cluster, input),
     incidentsOf(scope, cluster, input),
     searchIncidents(scope, cluster, input.q),
+    findOperations(scope, cluster, input.q),
   ])
-  return { objects, changes, incidents, storedIncidents }
+  return { objects, changes, incidents, storedIncidents, operations }
 }
 
 type SearchParams = Pick<InputOf<'search'>, 'q' | 'limit'>

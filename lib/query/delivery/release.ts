@@ -1,8 +1,8 @@
 import type { AnswerOf, InputOf } from '../../contract'
 import { AppError } from '../../core/errors'
-import { authorsOf } from '../../history/audit/auditItem'
-import { withGrouping } from '../../history/changes/grouping'
-import { changeItem } from '../../history/common/changeItem'
+import { helmReleaseOf } from '../../format/helmRelease'
+import { changeWithId } from '../../history/changes/changeWithId'
+import { operationAround } from '../../history/changes/operationAround'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import { withAddedInsights } from '../../history/workloads/addedInsights'
 import { readsState } from '../caveats/reads'
@@ -10,12 +10,9 @@ import { workloadKeys } from '../caveats/readsWorkloads'
 import { workloadItems } from '../workloads/items'
 import { rolloutItems } from '../workloads/rolloutItems'
 import { rolloutsAsOf } from '../workloads/rolloutSpans'
-import { ownChanges } from './ownChanges'
 import { releaseRevisions } from './releases'
 
 /** Reports what one Helm operation changed in the cluster, and how its workloads rolled out. */
-
-const maxChanges = 1_000
 
 export async function release(scope: Scope, input: InputOf<'release'>): Promise<AnswerOf<'release'>> {
   const cluster = await clusterOf(scope, input.cluster)
@@ -34,7 +31,8 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
     const name = `${input.namespace}/${input.name}${input.version === undefined ? '' : ` revision ${input.version}`}`
     throw new AppError('NOT_FOUND', `Helm release ${JSON.stringify(name)} was not found.`, { subject: 'name' })
   }
-  if (!found.complete) return { ...found, changes: [], truncated: false, workloads: [], convergedMs: null }
+  const start = found.complete ? await changeWithId(reader, cluster, `e${found.epoch}-${found.fromRevision}`) : null
+  if (start === null) return { ...found, changes: [], truncated: false, workloads: [], convergedMs: null }
 
   const { epoch } = found
   const next = items[at - 1]?.epoch === epoch ? items[at - 1] : undefined
@@ -44,15 +42,10 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
     : (cluster.epochs.find((one) => one.epoch === epoch)?.storedRevision ?? from)
   const toMs = next ? Date.parse(next.startedAt) : scope.nowMs
   const during = { epoch, fromRevision: from, toRevision: found.toRevision === null ? to : BigInt(found.toRevision) }
-  const rows = await reader.changes(
-    cluster,
-    { ...during, significances: ['spec', 'metadata'] },
-    { order: 'asc', limit: maxChanges, after: null },
-  )
-  const changes = await ownChanges(scope, cluster, found, rows)
-  const byOf = await authorsOf(scope, cluster, changes)
+  const { writes, isTruncated } = await operationAround(scope, cluster, start)
+  const changes = writes.filter((one) => helmReleaseOf(one) === null).reverse()
 
-  const tracked = await reader.trackedAt(cluster, epoch, to, 'workload', { keys: changes.map(({ key }) => key) })
+  const tracked = await reader.trackedAt(cluster, epoch, to, 'workload', { keys: changes.map(({ row }) => row.key) })
   const point = { epoch, revision: to, atMs: toMs, uncovered: null }
   const withRejections = await withAddedInsights(reader, cluster, point, tracked)
   const states = await workloadItems(scope, cluster, point, withRejections, null)
@@ -78,12 +71,8 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
   const convergedMs = Math.max(...ends) - span.fromMs
   return {
     ...found,
-    changes: await withGrouping(
-      scope,
-      cluster,
-      changes.map((row) => changeItem(row, undefined, byOf(row))),
-    ),
-    truncated: rows.length === maxChanges,
+    changes: changes.map(({ row: _row, ...change }) => change),
+    truncated: isTruncated,
     workloads,
     convergedMs: Number.isFinite(convergedMs) ? convergedMs : null,
   }

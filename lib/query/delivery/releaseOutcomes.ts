@@ -1,8 +1,8 @@
 import type { ReleaseRevision } from '../../contract'
+import { groupedChanges } from '../../history/changes/groupedChanges'
 import { mapInBatches } from '../../history/common/mapInBatches'
 import type { Scope } from '../../history/common/scope'
 import type { ClusterRow } from '../../store/store'
-import { ownChanges } from './ownChanges'
 
 /** Adds to each Helm revision whether one of its rollouts has failed or is still running. */
 export async function withRollouts(scope: Scope, cluster: ClusterRow, items: readonly ReleaseRevision[]) {
@@ -26,7 +26,9 @@ export async function withRollouts(scope: Scope, cluster: ClusterRow, items: rea
     for (const { revision, hasFailed } of during.toSorted((a, b) => Number(b.hasFailed) - Number(a.hasFailed))) {
       const filter = { epoch, fromRevision: revision, toRevision: revision }
       const rows = await reader.changes(cluster, filter, { order: 'asc', limit: 1, after: null })
-      if ((await ownChanges(scope, cluster, item, rows)).length > 0)
+      const [start] = await groupedChanges(scope, cluster, rows)
+      const release = start?.grouping?.operation?.release
+      if (release?.namespace === item.namespace && release.name === item.name)
         return { ...item, rollout: hasFailed ? ('failed' as const) : ('in-progress' as const) }
     }
     return item

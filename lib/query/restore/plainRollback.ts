@@ -30,10 +30,11 @@ export interface RollbackPlan {
 }
 
 /** The plan's size is limited, because it is built in memory so that nothing is sent before it is complete. */
-const limits = { keys: 20_000, bytes: 64 * 1024 * 1024 } as const
+export const maxKeys = 20_000
+const maxBytes = 64 * 1024 * 1024
 
 export function requireWithinLimits(keys: number, bytes: number): void {
-  if (bytes > limits.bytes || keys > limits.keys)
+  if (bytes > maxBytes || keys > maxKeys)
     throw badRequest('prefix', 'The rollback has more than 20,000 keys or 64 MiB. Choose a longer prefix.')
 }
 

@@ -5,7 +5,6 @@ import { keyIfGiven, keyRange } from '../../core/text/keyBytes'
 import { printYaml } from '../../core/text/printYaml'
 import { readObjectChange } from '../../explain/lastBreak'
 import type { ObjectHistory } from '../../explain/objectHistory'
-import { operationOf, writerOf } from '../../explain/operation'
 import { lastDeployed, releaseIn } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
@@ -58,6 +57,7 @@ import {
   operationAdvice,
   restartWarnings,
   titleOf,
+  undoneOperation,
 } from './undoAdvice'
 import { undoUpdates } from './undoUpdate'
 import { sealedAdvice, unsealedIfAsked } from './unsealing'
@@ -76,7 +76,7 @@ export async function rollback(given: Scope, typed: Input): Promise<RollbackResp
   const scope = await unsealedIfAsked(given, cluster, 'Rollback', input)
   const key = keyIfGiven(input)
   const plan = (key && (await plainKeyRollback(scope, cluster, key, input))) ?? (await prepare(scope, cluster, input))
-  const { rewrites = [], patch, noPatchReason, unchanged, truncated, objects, related, notes } = plan
+  const { rewrites = [], patch, noPatchReason, unchanged, truncated, objects, related, transaction, notes } = plan
   const found = { objects, unchanged, truncated, noPatchReason, ...checkedCommands(plan, cluster) }
   const status = { freshness: freshnessOf(cluster, scope.nowMs) }
   const parsed =
@@ -94,6 +94,7 @@ export async function rollback(given: Scope, typed: Input): Promise<RollbackResp
     // The notes of a transaction have the notice already.
     file: notes ? found.file : withNotice(found.file),
     ...(related && { related }),
+    ...(transaction && { transaction }),
     ...(notes && { notes }),
     ...((plan.sealed || advice.some(({ kind }) => kind === 'sealed')) && { sealed: true }),
     commandTarget: commandTargetOf(cluster),
@@ -114,7 +115,7 @@ async function prepare(scope: Scope, cluster: ClusterRow, input: Input): Promise
   const [first] = await editsAfter(scope, cluster, { key, epoch: Number(point.epoch), revision: BigInt(point.at) })
   if (first === undefined) return found
   const history = epochHistory(scope, cluster, key, first.epoch)
-  const aboutOperation = await operationAdvice(history, await readObjectChange(history, first))
+  const aboutOperation = await operationAdvice(scope, history, await readObjectChange(history, first))
   const advice = [...aboutOperation, ...found.advice]
   const discarded = await discardedEdits(scope, cluster, first)
   if (discarded === null) return { ...found, advice }
@@ -125,6 +126,7 @@ async function prepare(scope: Scope, cluster: ClusterRow, input: Input): Promise
 async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: bigint): Promise<Plan> {
   const key = keyIfGiven(input)
   if (key === null) throw badRequest('key', 'key is required when undo is specified.')
+  if (input.only === 'true') throw badRequest('only', 'only is for plain keys. For a Kubernetes object, use its patch.')
   const history = epochHistory(scope, cluster, key, input.epoch)
   const [row] = await history.changes({ key, toRevision: revision }, 1)
   if (row?.revision !== revision) {
@@ -133,10 +135,9 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
     throw new AppError('NOT_FOUND', `Revision ${revision} did not change this key.`, { subject: 'undo' })
   }
   const change = await readObjectChange(history, row)
-  const operation = await operationOf(history, change)
-  // Only their time ties the writes of a command together, so they are undone only on request.
-  const related = (await writerOf(history, change))?.tool === 'command' ? operation.length - 1 : 0
-  const writes = related > 0 && input.related !== 'true' ? [change] : operation
+  const operation = await undoneOperation(scope, history, change)
+  const related = operation.isGuess ? operation.writes.length - 1 : 0
+  const writes = related > 0 && input.related !== 'true' ? [change] : operation.writes
   let found = await helmRollback(scope, history, change, writes)
   const undone = new Map<string, Plan>()
   if (found === null) {
@@ -148,9 +149,9 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
     }
     const stem = fileStem(cluster.name, { what: 'rollback', point: { epoch: change.row.epoch, revision } })
     const plan = combined([...undone.values()], stem)
-    found = { ...plan, related, advice: [...(await leftOutAdvice(history, change, writes)), ...plan.advice] }
+    found = { ...plan, related, advice: [...leftOutAdvice(operation, writes), ...plan.advice] }
   }
-  const offer = await patchFor(scope, cluster, row, await operationAdvice(history, change))
+  const offer = await patchFor(scope, cluster, row, await operationAdvice(scope, history, change))
   if (found.commands.length === 0) return { ...found, ...offer, file: found.needsCompletion ? found.file : null }
   const present = epochHistory(scope, cluster, key)
   const rewrites = await Promise.all(
@@ -432,6 +433,7 @@ async function restore(
     cluster: _cluster,
     undo: _undo,
     related: _related,
+    only: _only,
     ...selection
   } = { ...input, at: target.point.revision, epoch: target.point.epoch }
   const exportQuery = Object.fromEntries(

@@ -32,7 +32,7 @@ const operationOf = ({ key, value }: RollbackWrite) =>
 const transaction = (guarded: readonly RollbackWrite[], written: readonly RollbackWrite[]) =>
   `${guarded.map(guardOf).join('')}\n${written.map(operationOf).join('')}\n\n`
 
-function batchesOf(writes: readonly RollbackWrite[]): RollbackWrite[][] {
+export function batchesOf(writes: readonly RollbackWrite[]): RollbackWrite[][] {
   const batches: RollbackWrite[][] = []
   let bytes = 0
   for (const write of writes) {

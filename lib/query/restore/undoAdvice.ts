@@ -1,13 +1,16 @@
 import { commandTargetOf, type RollbackAdvice } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
+import { readObjectChange } from '../../explain/lastBreak'
 import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
-import { maxScanned, operationOf, writerOf } from '../../explain/operation'
+import { derivedResources, operationOf, writerOf } from '../../explain/operation'
 import { workloadResources } from '../../explain/ownership'
 import type { ObjectChange } from '../../explain/version'
 import { helm, kubectl } from '../../format/clusterCommands'
 import { kindLabelOfResource } from '../../format/kindLabel'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
+import { operationAround } from '../../history/changes/operationAround'
+import type { Scope } from '../../history/common/scope'
 import { helmTargetOf } from '../../history/restore/canRollBack'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { isSame, labelsOf, objectIn, objectsIn } from '../../kubernetes/dependencies/paths'
@@ -43,12 +46,16 @@ export async function helmCommandOf(history: ObjectHistory, change: ObjectChange
 }
 
 /** Says how to undo the whole operation of a change, for a patch or a manifest that covers only its object. */
-export async function operationAdvice(history: ObjectHistory, change: ObjectChange): Promise<RollbackAdvice[]> {
+export async function operationAdvice(
+  scope: Scope,
+  history: ObjectHistory,
+  change: ObjectChange,
+): Promise<RollbackAdvice[]> {
   const writes = await operationOf(history, change)
   const command = await helmCommandOf(history, change, writes)
   if (command !== null)
     return adviceOf('helm', `Helm made this change. To undo it for the whole release instead, run: ${command}`)
-  return leftOutAdvice(history, change, [change])
+  return leftOutAdvice(await undoneOperation(scope, history, change), [change])
 }
 
 const maxNamedObjects = 5
@@ -66,15 +73,34 @@ export const conflictAdvice = (change: ChangeRow, reason: string, restored = cha
       `Restoring its state at revision ${restored} would also revert the later changes.`,
   )
 
-/** Names the objects of a change's operation that an undo of only the `undone` writes leaves as they are. */
-export async function leftOutAdvice(history: ObjectHistory, change: ObjectChange, undone: readonly ObjectChange[]) {
-  const writes = await operationOf(history, change, 'cluster')
+/** Returns the writes of a change's operation that an undo can cover, oldest first. */
+export function undoneOperation(scope: Scope, history: ObjectHistory, change: ObjectChange) {
+  return history.cached(`undone ${change.revision}`, async () => {
+    const tool = (await writerOf(history, change))?.tool
+    // Helm's rollback also undoes the earlier attempts of a run.
+    if (tool !== 'sync' && tool !== 'command')
+      return { writes: await operationOf(history, change), isGuess: false, isTruncated: false }
+    const { writes, isTruncated } = await operationAround(scope, history.cluster, change.row)
+    const read = ({ row }: (typeof writes)[number]) => {
+      if (row.revision === change.revision) return [Promise.resolve(change)]
+      return derivedResources.includes(row.resource ?? '') ? [] : [readObjectChange(history, row)]
+    }
+    // Only their time ties the writes of a command together.
+    return { writes: await Promise.all(writes.toReversed().flatMap(read)), isGuess: tool === 'command', isTruncated }
+  })
+}
+
+/** Names the objects of an operation that an undo of only the `undone` writes leaves as they are. */
+export function leftOutAdvice(
+  { writes, isGuess, isTruncated }: Awaited<ReturnType<typeof undoneOperation>>,
+  undone: readonly ObjectChange[],
+): RollbackAdvice[] {
   const keys = new Set(undone.map(({ key }) => key))
   const others = [...new Map(writes.flatMap(({ key, row }) => (keys.has(key) ? [] : [[key, titleOf(row)]]))).values()]
-  if (others.length === 0) return []
-  const count = `${writes.length > maxScanned ? 'at least ' : ''}${plural(others.length, 'other object')}`
+  const unseen = 'The operation is so large that it can have more changes, which this does not undo.'
+  if (others.length === 0) return isTruncated ? adviceOf('operation', unseen) : []
+  const count = `${isTruncated ? 'at least ' : ''}${plural(others.length, 'other object')}`
   const names = `${others.length > maxNamedObjects ? 'Among them' : 'Left out'}: ${others.slice(0, maxNamedObjects).join(', ')}`
-  const isGuess = (await writerOf(history, change))?.tool === 'command'
   const writer = isGuess ? 'The same command, or another at that time,' : 'The same operation'
   return adviceOf('operation', `${writer} wrote ${count}, which this does not undo. ${names}.`)
 }

@@ -1,4 +1,6 @@
+import type { Change } from '../../contract'
 import { printKey } from '../../core/text/printedKey'
+import { authorOf } from '../../format/author'
 import { helmReleaseOf } from '../../format/helmRelease'
 import { kindLabelOfResource } from '../../format/kindLabel'
 import { formatCount } from '../../format/units'
@@ -33,5 +35,5 @@ export async function summaryOf({ scope, cluster, withValues }: Source, row: Cha
 /** For a field manager or a reason, which their writer can choose freely. */
 export const wordsOf = ({ withValues }: Source, text: string) => (withValues ? text : forMessage('words', text))
 
-export const writerOf = (source: Source, user: string | null, manager: string | null | undefined) =>
-  user ?? (manager ? wordsOf(source, manager) : null)
+export const writerOf = (source: Source, { by, manager }: Pick<Change, 'by' | 'manager'>) =>
+  by ? authorOf(by) : manager && wordsOf(source, manager)

@@ -1,75 +1,34 @@
-import { workloadHref } from '../../contract/plain'
+import { operationHref, workloadHref } from '../../contract/plain'
 import { helmReleaseOf } from '../../format/helmRelease'
-import { formatSpan } from '../../format/units'
+import { operationName } from '../../format/operationName'
+import { syncedParts } from '../../format/operationText'
 import { changeIdOf } from '../../history/changes/changeWithId'
-import { objectsTitle, summaryOf, writerOf } from './changeTexts'
-import { sittingsOf } from './editEvents'
+import { syncOf } from '../operations/operationHeading'
+import { outcomeOf } from '../operations/outcomeOf'
+import { leadFirst, workloadOf } from '../operations/rolloutsOf'
+import { objectsTitle, summaryOf, wordsOf, writerOf } from './changeTexts'
 import { type Happening, rangeAround, type Source } from './happening'
-import { commandMs, type Rollout } from './readDeploys'
-import type { Edit } from './readEdits'
+import { idOfChange, startOf, type Work } from './readWork'
 
-export interface Deploy {
-  readonly rollouts: readonly Rollout[]
-  /** The changes of the command that started them. */
-  readonly edits: Edit[]
-}
+/** A run of Helm or a sync has a name, and its writes certainly belong together. */
+export const isNamed = ({ changes: [newest] }: Work): boolean =>
+  ['helm', 'sync'].includes(newest?.grouping?.operation?.tool ?? '')
 
-export const revisionId = (epoch: number, revision: bigint | string) => `${epoch} ${revision}`
-
-/** Gives each deploy its edits, and returns those that belong to none. */
-export function withEdits(groups: readonly Rollout[][], edits: readonly Edit[]) {
-  const deploys = groups.map((rollouts): Deploy => ({ rollouts, edits: [] }))
-  const startedBy = new Map(
-    deploys.flatMap((deploy) =>
-      deploy.rollouts.map(({ epoch, fromRevision }) => [revisionId(epoch, fromRevision), deploy]),
-    ),
-  )
-  const taken = new Set<Edit>()
-  for (const command of sittingsOf(edits, commandMs)) {
-    const starts = command.filter(({ row }) => startedBy.has(revisionId(row.epoch, row.revision)))
-    for (const edit of command) {
-      const [nearest] = starts.toSorted((a, b) => Math.abs(a.fromMs - edit.fromMs) - Math.abs(b.fromMs - edit.fromMs))
-      if (nearest === undefined || Math.abs(nearest.fromMs - edit.fromMs) > commandMs) continue
-      startedBy.get(revisionId(nearest.row.epoch, nearest.row.revision))?.edits.push(edit)
-      taken.add(edit)
-    }
-  }
-  return { deploys, otherEdits: edits.filter((edit) => !taken.has(edit)) }
-}
-
-const rankOf = ({ outcome }: Rollout) => (outcome === 'in-progress' ? 0 : outcome === 'converged' ? 2 : 1)
-const leadFirst = (rollouts: readonly Rollout[]) =>
-  rollouts.toSorted((a, b) => rankOf(a) - rankOf(b) || b.startedMs - a.startedMs)
-
-export function deployTitle({ rollouts, edits }: Deploy): string {
-  const release = edits.find(({ row }) => row.op === 'create' && helmReleaseOf(row) !== null)
-  const objects = release ? [release.row] : leadFirst(rollouts).map(({ object }) => object)
-  return `${rollouts[0]?.cause === 'rollback' ? 'Rollback' : 'Deploy'} of ${objectsTitle(objects)}`
-}
-
-const outcomes = {
-  converged: 'Rolled out',
-  superseded: 'Replaced',
-  'rolled-back': 'Rolled back',
-  deleted: 'Deleted',
-  failed: 'Did not finish',
+export function deployTitle(source: Source, deploy: Work): string {
+  if (isNamed(deploy)) return wordsOf(source, operationName(deploy.changes))
+  const objects = objectsTitle(leadFirst(deploy.rollouts).map(({ object }) => object))
+  return `${deploy.rollouts.every(({ cause }) => cause === 'rollback') ? 'Rollback' : 'Deploy'} of ${objects}`
 }
 
 /** A deploy that has caused an incident is shown by that incident instead. */
-export function deployEvent(source: Source, deploy: Deploy): Happening | [] {
+export function deployEvent(source: Source, deploy: Work): Happening | [] {
   const { scope, cluster } = source
-  const { rollouts, edits } = deploy
+  const { rollouts, changes } = deploy
   const [lead] = leadFirst(rollouts)
   if (lead === undefined) return []
-  const fromMs = Math.min(...rollouts.map(({ startedMs }) => startedMs))
-  const { outcome, startedMs, endedMs: toMs } = lead
-  const { resource, namespace, name } = lead.object
-  const workload = {
-    kind: lead.kind,
-    group: resource?.split('.').slice(1).join('.') ?? '',
-    namespace,
-    name: name ?? '',
-  }
+  const [fromMs, toMs] = [Math.min(...rollouts.map(({ startedMs }) => startedMs)), lead.endedMs]
+  const change = changes.find((one) => idOfChange(one) === startOf(lead))
+  const range = `${new URLSearchParams(rangeAround(fromMs, toMs, scope.nowMs))}`
   return {
     kind: 'deploy',
     cluster: cluster.name,
@@ -77,30 +36,30 @@ export function deployEvent(source: Source, deploy: Deploy): Happening | [] {
     toMs,
     severity: 'info',
     isOpen: false,
-    title: deployTitle(deploy),
-    outcome:
-      outcome === 'in-progress'
-        ? `In progress for ${formatSpan(Math.max(0, scope.nowMs - startedMs))}`
-        : outcomes[outcome],
-    href: workloadHref(cluster.name, workload, `${new URLSearchParams(rangeAround(fromMs, toMs, scope.nowMs))}`),
-    covers: ({ changeId }) => edits.some(({ row }) => changeIdOf(row) === changeId),
+    title: deployTitle(source, deploy),
+    outcome: outcomeOf(changes, rollouts, scope.nowMs).text,
+    href:
+      change !== undefined && (deploy.kind === 'operation' || isNamed(deploy))
+        ? operationHref(cluster.name, changeIdOf(change.row))
+        : workloadHref(cluster.name, workloadOf(lead), range),
+    covers: ({ changeId }) => changes.some(({ row }) => changeIdOf(row) === changeId),
     async describe() {
-      const { epoch, fromRevision } = lead
-      const filter = { key: lead.object.key, epoch, fromRevision, toRevision: fromRevision }
-      const [change] = await scope.reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })
-      const keys = rollouts.map(({ object }) => object.key)
-      const others = edits
-        .map(({ row }) => row)
-        .filter((row) => keys.every((key) => Buffer.compare(key, row.key) !== 0))
-      const release = others.find((row) => row.op === 'create' && helmReleaseOf(row) !== null)
-      const objects = others.filter((row) => helmReleaseOf(row) === null)
-      const rolledOut = release ? `${objectsTitle(leadFirst(rollouts).map(({ object }) => object))}: ` : ''
+      const starts = new Set(rollouts.map(startOf))
+      const others = changes.filter((one) => !starts.has(idOfChange(one)) && helmReleaseOf(one) === null)
+      const rolledOut = isNamed(deploy) ? `${objectsTitle(leadFirst(rollouts).map(({ object }) => object))}: ` : ''
+      const release = change?.grouping?.operation?.release
+      const sync = await syncOf(scope, cluster, changes)
       const parts = [
-        change && `${rolledOut}${await summaryOf(source, change)}`,
-        release && (await summaryOf(source, release)),
-        objects.length > 0 && `Also changed: ${objectsTitle(objects, 2)}`,
+        change && `${rolledOut}${await summaryOf(source, change.row)}`,
+        release && `Helm revision ${release.version}`,
+        sync && wordsOf(source, `Synced at ${syncedParts(sync).noun} ${syncedParts(sync).short}`),
+        others.length > 0 &&
+          `Also changed: ${objectsTitle(
+            others.map(({ row }) => row),
+            2,
+          )}`,
       ]
-      return { detail: parts.filter(Boolean).join('. '), author: writerOf(source, lead.user, change?.manager) }
+      return { detail: parts.filter(Boolean).join('. '), author: change ? writerOf(source, change) : null }
     },
   }
 }

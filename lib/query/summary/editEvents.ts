@@ -1,56 +1,73 @@
-import { screenHref } from '../../contract/plain'
-import { groupBy } from '../../core/groupBy'
-import { minuteMs } from '../../core/time/lengths'
-import { chained, hullOf } from '../../core/time/timeSpan'
-import { helmReleaseOf } from '../../format/helmRelease'
+import { operationHref, screenHref } from '../../contract/plain'
+import { operationName, sharedBranch } from '../../format/operationName'
+import { mostImportantFirst } from '../../format/operationOrder'
 import { plural } from '../../format/units'
 import { changeIdOf } from '../../history/changes/changeWithId'
+import type { GroupedChange } from '../../history/changes/groupedChanges'
 import type { ChangeRow } from '../../store/store'
-import { objectsTitle, summaryOf, writerOf } from './changeTexts'
+import { outcomeOf } from '../operations/outcomeOf'
+import { objectsTitle, summaryOf, wordsOf, writerOf } from './changeTexts'
 import { type Happening, rangeAround, rangeParam, type Source } from './happening'
-import type { Edit } from './readEdits'
+import type { LongSeries } from './readEdits'
+import type { Work } from './readWork'
 
-/** One author's changes in a namespace share a row until they pause for this long. */
-const pauseMs = 5 * minuteMs
 const verbs = { create: 'Created', update: 'Changed', delete: 'Deleted' }
 
-/** Groups the edits by author and namespace, oldest first. */
-export const sittingsOf = (edits: readonly Edit[], gapMs: number): Edit[][] =>
-  [...groupBy(edits, ({ user, row }) => JSON.stringify([user ?? row.manager, row.namespace])).values()].flatMap((own) =>
-    chained(own.toReversed(), gapMs),
-  )
-
-export function editEvents(source: Source, edits: readonly Edit[]): Happening[] {
+/** Returns the event of work that started no rollout. */
+export function editEvent(source: Source, work: Work, byPeople: ReadonlySet<GroupedChange>): Happening | [] {
   const { cluster, scope } = source
-  return sittingsOf(edits, pauseMs).flatMap((sitting): Happening | [] => {
-    // Helm's own records say least about what it has changed.
-    const rank = ({ row }: Edit) => (helmReleaseOf(row) ? 2 : Number(row.op !== 'delete'))
-    const sorted = sitting.toReversed().sort((a, b) => rank(a) - rank(b))
-    const [lead] = sorted
-    if (lead === undefined) return []
-    const rows = sorted.map(({ row }) => row)
-    const { fromMs, toMs } = hullOf(sitting)
-    const verb = rows.every(({ op }) => op === lead.row.op) ? verbs[lead.row.op] : verbs.update
-    const range = rangeAround(fromMs, toMs, scope.nowMs)
-    return {
-      kind: 'edit',
-      cluster: cluster.name,
-      fromMs,
-      toMs,
-      severity: 'info',
-      isOpen: false,
-      count: rows.length,
-      title: `${verb} ${objectsTitle(rows)}`,
-      outcome: '',
-      href: screenHref(cluster.name, 'history', { ...range, people: '1', at: changeIdOf(lead.row) }),
-      covers: ({ changeId }) => rows.some((row) => changeIdOf(row) === changeId),
-      async describe() {
-        const summary = await summaryOf(source, lead.row)
-        const detail = rows.length === 1 ? summary : `${plural(rows.length, 'change')}, such as: ${summary}`
-        return { detail, author: writerOf(source, lead.user, lead.row.manager) }
-      },
-    }
-  })
+  const changes = work.changes.filter((one) => byPeople.has(one))
+  const sorted = mostImportantFirst(changes, ({ grouping }) => grouping?.operation)
+  const [lead] = sorted
+  if (lead === undefined) return []
+  const rows = sorted.map(({ row }) => row)
+  const [fromMs, toMs] = [changes.at(-1)?.row.atMs ?? 0, changes[0]?.row.atMs ?? 0]
+  const covers: Happening['covers'] = ({ changeId }) => rows.some((row) => changeIdOf(row) === changeId)
+  if (work.kind === 'series')
+    return { ...seriesEvent(source, { branch: sharedBranch(changes), changes: rows.length, fromMs, toMs }), covers }
+  const isOperation = work.kind === 'operation' && changes.length > 1
+  const tool = isOperation ? lead.grouping?.operation?.tool : undefined
+  // The name of a command says less than its objects.
+  const hasName = tool !== undefined && tool !== 'command'
+  const verb = rows.every(({ op }) => op === lead.op) ? verbs[lead.op] : verbs.update
+  const outcome = tool === 'helm' ? outcomeOf(changes, [], scope.nowMs) : null
+  const id = changeIdOf(lead.row)
+  return {
+    kind: 'edit',
+    cluster: cluster.name,
+    fromMs,
+    toMs,
+    severity: 'info',
+    isOpen: false,
+    count: rows.length,
+    title: hasName ? wordsOf(source, operationName(changes)) : `${verb} ${objectsTitle(rows)}`,
+    outcome: outcome === null || outcome.state === 'applied' ? '' : outcome.text,
+    href: isOperation
+      ? operationHref(cluster.name, id)
+      : screenHref(cluster.name, 'history', { ...rangeAround(fromMs, toMs, scope.nowMs), people: '1', at: id }),
+    covers,
+    async describe() {
+      const summary = `${hasName ? `${objectsTitle([lead.row])}: ` : ''}${await summaryOf(source, lead.row)}`
+      const detail = rows.length === 1 ? summary : `${plural(rows.length, 'change')}, such as: ${summary}`
+      return { detail, author: writerOf(source, lead) }
+    },
+  }
+}
+
+export function seriesEvent({ cluster, scope }: Source, { branch, changes, fromMs, toMs }: LongSeries): Happening {
+  return {
+    kind: 'edit',
+    cluster: cluster.name,
+    fromMs,
+    toMs,
+    severity: 'info',
+    isOpen: false,
+    count: changes,
+    title: `Keys were created or deleted under ${branch}`,
+    outcome: '',
+    href: screenHref(cluster.name, 'history', { ...rangeAround(fromMs, toMs, scope.nowMs), prefix: branch }),
+    describe: async () => ({ detail: plural(changes, 'change') }),
+  }
 }
 
 /** It has no time, so that it comes after the edits. */

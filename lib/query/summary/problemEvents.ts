@@ -3,86 +3,64 @@ import { incidentHref } from '../../contract/plain'
 import { minuteMs } from '../../core/time/lengths'
 import { keyTextOf } from '../../explain/objectHistory'
 import { stepAuthor, stepText } from '../../format/explanation'
-import { helmReleaseOf } from '../../format/helmRelease'
 import { fixHeading, problemCauseText } from '../../format/problem'
 import { formatSpan } from '../../format/units'
 import { changeIdOf } from '../../history/changes/changeWithId'
+import type { GroupedChange } from '../../history/changes/groupedChanges'
 import { stepsForMessage } from '../../history/explain/stepsForMessage'
 import { outlineOf, type ProblemOutline } from '../../history/problems/read/problemOutline'
 import { briefStep } from '../../history/problems/read/problemWords'
 import type { ProblemRecord, StoredStep } from '../../store/interfaces/problems'
 import { isAboutProblem } from '../incidents/alertsOfIncident'
-import { type Deploy, deployTitle, revisionId } from './deployEvents'
+import type { Rollout } from '../operations/rolloutsOf'
+import { deployTitle, isNamed } from './deployEvents'
 import type { Happening, Source } from './happening'
-import type { Rollout } from './readDeploys'
-import type { Edit } from './readEdits'
+import { idOfChange, revisionId, startOf, type Work } from './readWork'
 
 /**
- * Returns an event for each Kubernetes incident, and the deploys and edits that keep an event of their own. An incident
- * takes only the changes that its record names, and never one that is merely near it.
+ * Returns an event for each Kubernetes incident, and the work that keeps an event of its own. An incident takes only the
+ * changes that its record names, and never one that is merely near it.
  */
-export function problemEvents(
-  source: Source,
-  records: readonly ProblemRecord[],
-  { deploys, otherEdits }: { readonly deploys: readonly Deploy[]; readonly otherEdits: readonly Edit[] },
-) {
-  const edits = new Map(otherEdits.map((edit) => [idOf(edit), edit]))
+export function problemEvents(source: Source, records: readonly ProblemRecord[], work: readonly Work[]) {
   const byRevision = new Map(
-    deploys.flatMap((deploy) => [...deploy.rollouts.map(startOf), ...deploy.edits.map(idOf)].map((id) => [id, deploy])),
+    work.flatMap((one) => [...one.rollouts.map(startOf), ...one.changes.map(idOfChange)].map((id) => [id, one])),
   )
-  const taken = new Set<Rollout | Edit>()
+  const taken = new Set<Rollout | GroupedChange>()
   const events = records.map((record) => {
     const outline = outlineOf(record)
-    const { lead, cause, fix } = outline
-    const [causeId = '', fixId = ''] = [cause, fix].map((step) =>
-      step === undefined || step.state !== undefined ? '' : revisionId(lead.epoch, step.revision),
-    )
-    const [deploy, repair] = [causeId, fixId].map((id) => involvedPart(byRevision.get(id), id, record))
+    const [blamed, repair] = [outline.cause, outline.fix].map((step) => {
+      if (step === undefined || step.state !== undefined) return undefined
+      const id = revisionId(outline.lead.epoch, step.revision)
+      return involvedPart(byRevision.get(id), id, record)
+    })
+    const isRolledBack = repair?.rollouts[0]?.cause === 'rollback'
     // Any other deploy that has ended an incident has brought more than its repair.
-    const rollback = repair?.rollouts[0]?.cause === 'rollback' ? repair : undefined
-    const own = [
-      deploy?.edits,
-      rollback?.edits,
-      edits.get(causeId),
-      fix?.isProven ? edits.get(fixId) : undefined,
-    ].flatMap((one) => one ?? [])
-    for (const one of [...own, ...(deploy?.rollouts ?? []), ...(rollback?.rollouts ?? [])]) taken.add(one)
-    const changes = new Set(own.map(({ row }) => changeIdOf(row)))
-    const failed = deploy?.rollouts.length ? deploy : undefined
-    return problemEvent(source, record, outline, { deploy: failed, isRolledBack: rollback !== undefined, changes })
+    const isOnlyRepair = isRolledBack || (outline.fix?.isProven && repair?.rollouts.length === 0)
+    const own = [blamed, isOnlyRepair ? repair : undefined].filter((one) => one !== undefined)
+    for (const one of own.flatMap(({ rollouts, changes }) => [...rollouts, ...changes])) taken.add(one)
+    const changes = new Set(own.flatMap((one) => one.changes.map(({ row }) => changeIdOf(row))))
+    const deploy = blamed?.rollouts.length ? blamed : undefined
+    return problemEvent(source, record, outline, { deploy, isRolledBack, changes })
   })
-  const left = <T extends Rollout | Edit>(all: readonly T[]) => all.filter((one) => !taken.has(one))
-  const rest = deploys.map((one) => ({ rollouts: left(one.rollouts), edits: left(one.edits) }))
-  return {
-    events,
-    deploys: rest.filter(({ rollouts }) => rollouts.length > 0),
-    edits: [...left(otherEdits), ...rest.flatMap((one) => (one.rollouts.length > 0 ? [] : one.edits))].sort(
-      (a, b) => b.fromMs - a.fromMs,
-    ),
-  }
+  const left = <T extends Rollout | GroupedChange>(all: readonly T[]) => all.filter((one) => !taken.has(one))
+  return { events, work: work.map((one) => ({ ...one, rollouts: left(one.rollouts), changes: left(one.changes) })) }
 }
 
-const idOf = ({ row }: Edit) => revisionId(row.epoch, row.revision)
-const startOf = ({ epoch, fromRevision }: Rollout) => revisionId(epoch, fromRevision)
-
-/** A deploy is only a guess from times. Unless it is one run of Helm, an incident takes just its own objects from it. */
-function involvedPart(deploy: Deploy | undefined, changeId: string, { episodes }: ProblemRecord): Deploy | undefined {
-  if (deploy === undefined) return undefined
-  const change = deploy.edits.find((edit) => idOf(edit) === changeId)
-  const hasRelease = deploy.edits.some(({ row }) => helmReleaseOf(row) !== null)
-  if (hasRelease && /helm/i.test(change?.row.manager ?? '')) return deploy
+/** Only their time ties the writes of a command together, so an incident takes just its own objects from it. */
+function involvedPart(work: Work | undefined, changeId: string, { episodes }: ProblemRecord): Work | undefined {
+  if (work === undefined || isNamed(work)) return work
   const keys = new Set(episodes.map(({ key }) => key))
-  const rollouts = deploy.rollouts.filter((one) => startOf(one) === changeId || keys.has(keyTextOf(one.object)))
-  if (rollouts.length === deploy.rollouts.length) return deploy
+  const rollouts = work.rollouts.filter((one) => startOf(one) === changeId || keys.has(keyTextOf(one.object)))
+  if (rollouts.length > 0 && rollouts.length === work.rollouts.length) return work
   const ids = new Set([changeId, ...rollouts.map(startOf)])
-  return { rollouts, edits: deploy.edits.filter((edit) => ids.has(idOf(edit))) }
+  return { ...work, rollouts, changes: work.changes.filter((one) => ids.has(idOfChange(one))) }
 }
 
 /** After a restart, an alert is held for over a minute. */
 const alertLagMs = 3 * minuteMs
 
 interface Taken {
-  readonly deploy: Deploy | undefined
+  readonly deploy: Work | undefined
   readonly isRolledBack: boolean
   /** The IDs of the changes that have no other event. */
   readonly changes: ReadonlySet<string>
@@ -118,7 +96,7 @@ function problemEvent(source: Source, record: ProblemRecord, outline: ProblemOut
       const [blamed, repair] = await Promise.all([shown(cause), shown(fix)])
       const parts = [
         problemCauseText({ cause: blamed ?? null, isProven }).replace(/\.$/, ''),
-        deploy && `Part of: ${deployTitle(deploy)}`,
+        deploy && `Part of: ${deployTitle(source, deploy)}`,
         repair && `${fixHeading(fix?.isProven ?? false)}: ${stepText(repair)}`,
       ]
       // A suspect's author is named in the detail only, with that doubt.

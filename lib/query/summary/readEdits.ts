@@ -1,21 +1,19 @@
 import { derivedResources } from '../../contract/plain'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
-import { authorOf } from '../../format/author'
-import { entriesOf } from '../../format/changeEntries'
+import { type KeyBounds, prefixRange } from '../../core/text/keyBytes'
+import { entriesOf, mayContinue } from '../../format/changeEntries'
 import { formatUtc } from '../../format/units'
-import { authorsOf } from '../../history/audit/auditItem'
 import { changeFilter } from '../../history/changes/changeFilter'
-import { findChanges } from '../../history/changes/findChanges'
-import { withGrouping } from '../../history/changes/grouping'
+import { type GroupedChange, groupedChanges, newestFirst } from '../../history/changes/groupedChanges'
 import { addCaveat } from '../../history/common/caveats'
-import { changeItem } from '../../history/common/changeItem'
-import type { ChangeRow } from '../../store/store'
+import { firstReadsOf } from '../../history/common/firstReads'
+import type { ChangeFilter, ChangeRow } from '../../store/store'
 import type { Source } from './happening'
 
-export interface Edit {
-  readonly row: ChangeRow
-  /** The user, if the audit log has one. */
-  readonly user: string | null
+/** The keys that were created or deleted under one prefix, if they are too many to read. */
+export interface LongSeries {
+  readonly branch: string
+  readonly changes: number
   readonly fromMs: number
   readonly toMs: number
 }
@@ -24,8 +22,11 @@ const maxEdits = 300
 /** Each further read leaves out the keys that have filled the one before. */
 const maxReads = 4
 
-/** Returns the newest changes by people, and apart from them the last write of each plain key that a program keeps rewriting. */
-export async function readEdits(source: Source): Promise<{ edits: Edit[]; rewritten: ChangeRow[] }> {
+/**
+ * Returns the newest changes by people. Apart from them are the last write of each plain key that a program keeps
+ * rewriting, and the series that would bury the others.
+ */
+export async function readEdits(source: Source) {
   const { scope, cluster, span } = source
   const filter = await changeFilter(scope, cluster, {
     people: 'true',
@@ -35,38 +36,80 @@ export async function readEdits(source: Source): Promise<{ edits: Edit[]; rewrit
     to: span.toMs >= scope.nowMs ? 'now' : new Date(span.toMs).toISOString(),
   })
   const rewritten = new Map<string, ChangeRow>()
-  const kept: ChangeRow[] = []
+  const branches: string[] = []
+  const kept: GroupedChange[] = []
   let after: ChangeRow | null = null
+  let isCapped = false
   for (let reads = 1; ; reads++) {
-    const notUpdatesOf = [...rewritten.values()].map(({ key }) => key)
-    const { rows } = await findChanges(
-      scope,
-      cluster,
-      { ...filter, notUpdatesOf },
-      { order: 'desc', limit: maxEdits, after },
-    )
-    const folded = await rewritesIn(source, rows)
-    for (const row of folded) rewritten.getOrInsert(Buffer.from(row.key).toString('latin1'), row)
-    // A time before the range is an estimate, which the caveats cover.
-    kept.push(
-      ...rows.filter(
-        (row) => !folded.has(row) && row.atMs >= span.fromMs && !isOfSession(row) && !isFromBefore(cluster, row),
-      ),
-    )
+    const page = { order: 'desc', limit: maxEdits, after } as const
+    const parts = outside(branches, { ...filter, notUpdatesOf: [...rewritten.values()].map(({ key }) => key) })
+    const lists: ChangeRow[][] = await Promise.all(parts.map((part) => scope.reader.changes(cluster, part, page)))
+    const rows = lists.flat().sort(newestFirst).slice(0, maxEdits)
     after = rows[maxEdits - 1] ?? null
+    // A time before the range is an estimate, which the caveats cover.
+    const edits = rows.filter((row) => row.atMs >= span.fromMs && !isOfSession(row) && !isFromBefore(cluster, row))
+    const items = await groupedChanges(scope, cluster, edits)
+    const plain = items.filter((one) => !isKubernetesObject(one))
+    const entries = entriesOf(plain, { withSeries: true })
+    // An edit of another field, or at another time, is not among these.
+    const folded = new Set(entries.flatMap(({ kind, changes }) => (kind === 'rewrites' ? changes : [])))
+    for (const { row } of folded) rewritten.getOrInsert(Buffer.from(row.key).toString('latin1'), row)
+    kept.push(...items.filter((one) => !folded.has(one)))
     if (after === null) break
-    const readsOn = folded.size > 0 && reads < maxReads
-    const what = readsOn ? 'Edits of the keys that are rewritten again and again' : 'Changes by people'
-    if (!readsOn || reads === 1)
+
+    const known = branches.length
+    for (const entry of entries.filter((one) => one.kind === 'series' && mayContinue(one, items.at(-1)))) {
+      const branch = entry.change.key?.replace(/[^/]*$/, '') ?? ''
+      if (branches.every((other) => !other.startsWith(branch) && !branch.startsWith(other))) branches.push(branch)
+    }
+    isCapped = reads === maxReads || (folded.size === 0 && branches.length === known)
+    const what = isCapped ? 'Changes by people' : 'Edits of the keys that are rewritten again and again'
+    if (isCapped || (folded.size > 0 && reads === 1))
       addCaveat(scope, 'limit', `${what} are not listed before ${formatUtc(after.atMs)}.`, null, after.atMs)
-    if (!readsOn) break
+    if (isCapped) break
   }
-  const byOf = await authorsOf(scope, cluster, kept)
-  const edits = kept.map((row) => {
-    const by = byOf(row)
-    return { row, user: by === undefined ? null : authorOf(by), fromMs: row.atMs, toMs: row.atMs }
-  })
-  return { edits, rewritten: [...rewritten.values()] }
+  const isInSeries = ({ op, key }: GroupedChange) => op !== 'update' && branches.some((one) => key?.startsWith(one))
+  return {
+    edits: kept.filter((one) => !isInSeries(one)),
+    rewritten: [...rewritten.values()],
+    series: await Promise.all(branches.map((branch) => wholeSeries(source, filter, branch))),
+    isCapped,
+  }
+}
+
+/** Splits a filter so that it skips the creations and deletions under some prefixes, without reading them. */
+function outside(branches: readonly string[], filter: ChangeFilter): ChangeFilter[] {
+  if (branches.length === 0) return [filter]
+  const ranges = branches.map((one) => prefixRange(one)).sort((a, b) => Buffer.compare(a.from, b.from))
+  const none = new Uint8Array(0)
+  const between = [...ranges, null].map(
+    (next, at): KeyBounds => ({ from: ranges[at - 1]?.to ?? none, to: next?.from ?? none }),
+  )
+  return [
+    ...between.map((keyRange) => ({ ...filter, keyRange })),
+    ...ranges.map((keyRange): ChangeFilter => ({ ...filter, keyRange, ops: ['update'] })),
+  ]
+}
+
+async function wholeSeries(
+  { scope, cluster, span }: Source,
+  filter: ChangeFilter,
+  branch: string,
+): Promise<LongSeries> {
+  const { reader } = scope
+  const found = await Promise.all(
+    firstReadsOf(cluster).map(async ({ epoch, through }) => {
+      const keyRange = prefixRange(branch)
+      const own: ChangeFilter = { ...filter, epoch, fromRevision: through + 1n, keyRange, ops: ['create', 'delete'] }
+      const end = (order: 'asc' | 'desc') => reader.changes(cluster, own, { order, limit: 1, after: null })
+      const counting = reader.countChanges(cluster, own, { stepMs: Math.max(1, span.toMs) })
+      const [counts, first, last] = await Promise.all([counting, end('asc'), end('desc')])
+      return { counts, times: [...first, ...last].map(({ atMs }) => atMs) }
+    }),
+  )
+  const times = found.flatMap((one) => one.times)
+  const changes = found.flatMap(({ counts }) => counts).reduce((sum, one) => sum + one.changes, 0)
+  return { branch, changes, fromMs: Math.min(span.toMs, ...times), toMs: Math.max(span.fromMs, ...times) }
 }
 
 /** The first read finds the last version of each key, which shows neither who changed it nor how. */
@@ -76,15 +119,3 @@ const isFromBefore = ({ gaps }: Source['cluster'], { origin, epoch, revision }: 
 /** A key with a lease is a session or a lock. Only the write that gave a permanent key its lease is configuration. */
 const isOfSession = ({ name, leaseId, significance }: ChangeRow) =>
   name === null && leaseId !== 0n && significance !== 'spec'
-
-/** The updates of plain keys that History folds. An edit of another field, or at another time, is not among them. */
-async function rewritesIn({ scope, cluster }: Source, rows: readonly ChangeRow[]): Promise<Set<ChangeRow>> {
-  const updates = rows.filter(({ op, ...row }) => op === 'update' && !isKubernetesObject(row))
-  const items = await withGrouping(
-    scope,
-    cluster,
-    updates.map((row) => changeItem(row)),
-  )
-  const folded = new Set(entriesOf(items).flatMap(({ kind, changes }) => (kind === 'rewrites' ? changes : [])))
-  return new Set(updates.filter((_, at) => items[at] !== undefined && folded.has(items[at])))
-}

@@ -12,15 +12,14 @@ import { isExpected, selectClusters } from '../common/selectClusters'
 import { notListedBefore } from '../incidents/incidents'
 import { type FiredAlert, readFiredAlerts, withAlerts } from './alertEvents'
 import { checkEvents } from './checkEvents'
-import { deployEvent, withEdits } from './deployEvents'
-import { editEvents, rewritesEvent } from './editEvents'
+import { deployEvent } from './deployEvents'
+import { editEvent, rewritesEvent, seriesEvent } from './editEvents'
 import { etcdEvents } from './etcdEvents'
 import { gapEvents, readHoles, unreadableEvent } from './gapEvents'
 import { type Happening, type Source, type SummaryScope, stateOf } from './happening'
 import { laneOf } from './laneOf'
 import { problemEvents } from './problemEvents'
-import { readDeploys } from './readDeploys'
-import { readEdits } from './readEdits'
+import { readWork } from './readWork'
 
 const maxProblems = 2_000
 const states = ['open', 'over', 'routine'] as const
@@ -66,30 +65,36 @@ async function readCluster(source: Source, alerts: readonly FiredAlert[]) {
     const events = withAlerts(source, [unreadableEvent(source, cluster.storageError)], alerts).sort(byImportance)
     return { events, lane: laneOf(source, events, [span], []) }
   }
-  const [ofEtcd, checks, { records, unanalyzed }, rollouts, { edits, rewritten }, holes] = await Promise.all([
-    ifAllowed(etcdEvents(source)),
-    ifAllowed(checkEvents(source)),
-    problemsWithin(scope, cluster, span, maxProblems),
-    readDeploys(source),
-    readEdits(source),
-    readHoles(source),
-  ])
+  const [ofEtcd, checks, { records, unanalyzed }, { work, byPeople, rewritten, series, isCapped }, holes] =
+    await Promise.all([
+      ifAllowed(etcdEvents(source)),
+      ifAllowed(checkEvents(source)),
+      problemsWithin(scope, cluster, span, maxProblems),
+      readWork(source),
+      readHoles(source),
+    ])
   if (ofEtcd === null) addCaveat(scope, 'scope', "Your access does not include etcd's incidents and checks.")
   const oldest = records[maxProblems - 1]
   if (oldest !== undefined)
     notListedBefore(scope, 'Kubernetes problems', timeOf(spanOfEpisodes(oldest.episodes).fromMs))
-  const problems = problemEvents(source, records, withEdits(rollouts, edits))
+  const problems = problemEvents(source, records, work)
   const found = [
     ...(ofEtcd ?? []),
     ...(checks ?? []),
     ...problems.events,
-    ...problems.deploys.flatMap((deploy) => deployEvent(source, deploy)),
-    ...editEvents(source, problems.edits),
+    ...problems.work.flatMap((one) =>
+      one.rollouts.length > 0 ? deployEvent(source, one) : editEvent(source, one, byPeople),
+    ),
+    ...series.map((one) => seriesEvent(source, one)),
     ...rewritesEvent(source, rewritten),
     ...gapEvents(source, holes, ofEtcd ?? []),
   ]
   const events = withAlerts(source, found, alerts).sort(byImportance)
-  return { events, lane: laneOf(source, events, holes, unanalyzed) }
+  const atLeast = [
+    ...(isCapped ? (['edits'] as const) : []),
+    ...(oldest ? (['problems', 'failedDeploys'] as const) : []),
+  ]
+  return { events, lane: { ...laneOf(source, events, holes, unanalyzed), ...(atLeast.length > 0 && { atLeast }) } }
 }
 
 type Row = [lead: Happening, ...others: Happening[]]

@@ -1,6 +1,6 @@
 import type { AnswerOf, InputOf } from '../../contract'
 import { AppError } from '../../core/errors'
-import { keyOf } from '../../core/text/keyBytes'
+import { keyFieldsOf, keyOf } from '../../core/text/keyBytes'
 import { printKey } from '../../core/text/printedKey'
 import { timeOf } from '../../core/time/instant'
 import { simplifiedDiffNote } from '../../format/diffNotes'
@@ -14,14 +14,14 @@ import { leaseDifference } from '../../history/values/leaseDifference'
 import { redactedEntries, redactedText } from '../../history/values/redactedText'
 import { stepLimit, structuralDiff } from '../../history/values/structuralDiff'
 import { presentValue } from '../../kubernetes/decode/presentValue'
-import type { ClusterRow, ValueRow } from '../../store/store'
+import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/withoutNoise'
 import { keyInNamespace } from './counterparts'
 import { printForComparison, withSortedFields } from './printForComparison'
 import { type DiffSide, unifiedDiff } from './unifiedDiff'
 import { unsealedSides } from './unsealedSides'
 import { maxDisplayBytes, versionAt } from './value'
-import { withoutServerFields } from './withoutServerFields'
+import { withoutBookkeeping, withoutServerFields } from './withoutServerFields'
 
 type DiffResult = AnswerOf<'diff'>
 interface Side {
@@ -33,7 +33,18 @@ interface Side {
 }
 
 /** Compares one key at two points in history. Rejects with NOT_FOUND if it has no version at either. */
-export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffResult> {
+export const diff = (scope: Scope, input: InputOf<'diff'>): Promise<DiffResult> => compareVersions(scope, input, false)
+
+/** Returns what one change did, without the fields that the server maintains. Null if a side is not recorded. */
+export async function diffOfChange(scope: Scope, { name }: ClusterRow, { key, epoch, revision }: ChangeRow) {
+  const input = { cluster: name, ...keyFieldsOf(key), epoch, from: String(revision - 1n), to: String(revision) }
+  return compareVersions({ ...scope, caveats: undefined }, input, true).catch((error: unknown) => {
+    if (error instanceof AppError && ['NOT_COVERED', 'NOT_FOUND'].includes(error.code)) return null
+    throw error
+  })
+}
+
+async function compareVersions(scope: Scope, input: InputOf<'diff'>, isOnlyEdit: boolean): Promise<DiffResult> {
   const cluster = await clusterOf(scope, input.cluster)
   const key = keyOf(input)
   const other = input.with === undefined || input.with === input.cluster ? null : await clusterOf(scope, input.with)
@@ -52,7 +63,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
   const isApproximate =
     [old, now].some(({ row }) => row?.isApproximate) ||
     (!isElsewhere && (await skipsPrunedWrites(scope, cluster, old.row, now.row)))
-  const hidden = { serverFields: isElsewhere, status: isApproximate, noise }
+  const hidden = { serverFields: isElsewhere, status: isApproximate, isOnlyEdit, noise }
   const rows =
     input.unseal === 'true'
       ? await unsealedSides(scope, { cluster, key, ...old }, { cluster: other ?? cluster, key: otherKey, ...now })
@@ -113,7 +124,7 @@ async function skipsPrunedWrites({ reader }: Scope, cluster: ClusterRow, from: V
 /** Formats one side of the diff. Server-managed fields are removed if the other side is in another environment. */
 function sideOf(
   row: ValueRow | null,
-  hidden: { serverFields: boolean; status: boolean; noise: readonly string[] },
+  hidden: { serverFields: boolean; status: boolean; isOnlyEdit: boolean; noise: readonly string[] },
 ): Side {
   if (!row || row.op === 'delete') {
     const end = row ? { revision: String(row.revision), at: timeOf(row.atMs), exists: false } : absent
@@ -126,7 +137,8 @@ function sideOf(
     return { end, text: redactedText(row), language: 'redacted', object, redacted: true }
   }
   const presented = presentValue(row.key, row.value, row.revision)
-  const object = hidden.serverFields ? withoutServerFields(presented) : presented.object
+  const strip = hidden.serverFields ? withoutServerFields : hidden.isOnlyEdit ? withoutBookkeeping : null
+  const object = strip === null ? presented.object : strip(presented)
   const shown = { ...presented, object: hidden.status ? withoutStatus(object) : object }
   const printed = printForComparison(withoutNoiseText(hidden.noise, shown))
   const text = printed.text.length > maxDisplayBytes ? printed.text.slice(0, maxDisplayBytes) : printed.text

@@ -1,6 +1,7 @@
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
+import { metadataOf } from '../../kubernetes/decode/identity'
 import type { PresentedValue } from '../../kubernetes/decode/presentValue'
-import { restorableObject } from '../../kubernetes/restore/restorableObject'
+import { restorableObject, userMetadata } from '../../kubernetes/restore/restorableObject'
 
 /**
  * Removes the fields that the API server and controllers manage, as a rollback manifest does, so that objects from two
@@ -9,6 +10,15 @@ import { restorableObject } from '../../kubernetes/restore/restorableObject'
 export function withoutServerFields({ encoding, object }: Pick<PresentedValue, 'encoding' | 'object'>): unknown {
   if (encoding !== 'kubernetes' || !isJsonObject(object)) return object
   return withoutOwnNamespace(restorableObject(object, null)?.object ?? object)
+}
+
+/** Removes what changes with every write. A request for deletion stays, because it is all that such a change does. */
+export function withoutBookkeeping({ encoding, object }: Pick<PresentedValue, 'encoding' | 'object'>): unknown {
+  if (encoding !== 'kubernetes' || !isJsonObject(object)) return object
+  const { status: _status, ...others } = object
+  const { deletionTimestamp } = metadataOf(object)
+  const metadata = userMetadata(metadataOf(object))
+  return { ...others, metadata: deletionTimestamp === undefined ? metadata : { ...metadata, deletionTimestamp } }
 }
 
 /**

@@ -22,16 +22,17 @@ export interface EventOptions {
 /** A request for a ConfigMap in the namespace `shop` that takes 10 ms. */
 export function configMapRequest(options: EventOptions): AuditRequest {
   const { user, verb, atMs, name = 'menu', agent = `${user}-cli`, subresource, replaces, returns } = options
+  const { namespace = 'shop' } = options
   const request = requestOf({
     level: returns ? 'RequestResponse' : options.deleteOptions ? 'Request' : 'Metadata',
     requestObject: options.deleteOptions,
     auditID: `${user}-${verb}-${atMs}`,
     stage: 'ResponseComplete',
     verb,
-    requestURI: '/api/v1/namespaces/shop/configmaps',
+    requestURI: `/api/v1/namespaces/${namespace}/configmaps`,
     user: { username: user },
     userAgent: `${agent}/v1`,
-    objectRef: { resource: 'configmaps', namespace: 'shop', name, subresource, resourceVersion: replaces?.toString() },
+    objectRef: { resource: 'configmaps', namespace, name, subresource, resourceVersion: replaces?.toString() },
     responseStatus: {
       code: options.code ?? (verb === 'create' ? 201 : 200),
       details: verb === 'delete' ? { uid: 'u-1' } : undefined,

@@ -40,7 +40,9 @@ export async function writtenConfigMaps(describerOptions: object = {}) {
     }
     const verb = stored.has(path) ? 'patch' : 'create'
     if (user)
-      requests.push(configMapRequest({ user, verb, name, agent: manager, atMs: atMs - 5, returns: revision + 1 }))
+      requests.push(
+        configMapRequest({ user, verb, name, namespace, agent: manager, atMs: atMs - 5, returns: revision + 1 }),
+      )
     return put(path, Buffer.from(JSON.stringify(object)), data, isLive)
   }
 

@@ -113,7 +113,7 @@ it('ends a command at a pause or a second write, and counts only the namespaces 
 
   const rows = prepareRows({ changes, more: true, leaders: [], gaps: [], fromMs: 0 })
   expect(foldRows(rows, new Set(), true).map(({ isMinimum }) => isMinimum)).toEqual([undefined, false, true])
-  expect(foldRows(rows, new Set([rows[7].id]), true)).toHaveLength(3 + 120)
+  expect(foldRows(rows, new Set([rows[7].id]), true)).toHaveLength(3 + 1 + 120)
 })
 
 it('groups Helm by its annotations if Secrets are not recorded, but not an edit of one of its objects', async () => {
@@ -130,6 +130,26 @@ it('groups Helm by its annotations if Secrets are not recorded, but not an edit 
     ['kubectl edit', 1],
     ['Helm release till', 3],
     ['Helm release search', 3],
+  ])
+})
+
+it('keeps a sync whole if the audit log lacks a write, and leaves out a person who uses its field manager', async () => {
+  const { write, list, deliverAudit } = await writtenConfigMaps()
+  const argo = 'system:serviceaccount:argocd:controller'
+  const sync = (users: (string | undefined)[]) => {
+    for (const [at, user] of users.entries()) {
+      const annotations = { 'argocd.argoproj.io/tracking-id': `shop:/ConfigMap:shop/map-${at}` }
+      write('argocd-controller', `map-${at}`, { users: users.join() }, { user, annotations })
+    }
+  }
+  sync([argo, undefined, argo])
+  sync([argo, 'mallory', argo])
+  await list()
+  await deliverAudit()
+  expect(entriesOf(await list()).map(({ changes }) => changes.map(({ by }) => by?.user))).toEqual([
+    [argo, argo],
+    ['mallory'],
+    [argo, undefined, argo],
   ])
 })
 

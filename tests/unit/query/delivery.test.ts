@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { fingerprintOf } from '@/lib/kubernetes/redact/fingerprint'
 import { belongsToApp } from '@/lib/kubernetes/restore/belongsToApp'
+import { search } from '@/lib/query/changes/search'
 import { gitops } from '@/lib/query/delivery/gitops'
 import { release } from '@/lib/query/delivery/release'
 import type { ChangeInput } from '@/lib/store'
@@ -75,6 +76,23 @@ describe('the revision of a sync', () => {
     })
   })
 
+  it('finds the sync of a commit, and not the next sync of the same Application', async () => {
+    const commits = [commit, 'b'.repeat(40)]
+    const changes = commits.flatMap((revision, at) => {
+      const operationState = { startedAt: isoOf(50 * at + 1), syncResult: { revision } }
+      const application = object('Application', { operation: { sync: { revision } }, status: { operationState } })
+      return [
+        change(50 * at + 1, 'applications.argoproj.io', application, 'x'),
+        menu(50 * at + 2, 'argocd-controller', tracked),
+      ]
+    })
+    const scope = await scopeOf(changes)
+    const found = async (q: string) => (await search(scope, { cluster: 'prod', q, limit: 5 })).operations
+    expect(await found('A1B2C3D')).toMatchObject([{ id: 'e1-2', title: 'Argo CD sync of x', sync: { commit } }])
+    expect(await found(commits[1])).toMatchObject([{ id: 'e1-52' }])
+    expect(await found('ccccccc')).toEqual([])
+  })
+
   const digest = `latest@sha256:${'0f'.repeat(32)}`
   const reconciling = { conditions: [{ type: 'Reconciling', status: 'True' }] }
   const kustomization = (revision: number, status: object) =>
@@ -131,7 +149,13 @@ describe('a release that Flux installs into another namespace', () => {
   ])('with its Secret in %s and the HelmRelease %j lists the revisions %j', async (namespace, parts, revisions) => {
     const hook = object('Job', {}, { annotations: { 'helm.sh/hook': 'pre-install' } })
     const scope = await scopeOf([
-      change(1, 'helmreleases.helm.toolkit.fluxcd.io', object('HelmRelease', parts), 'x', { namespace: 'flux-system' }),
+      change(
+        1,
+        'helmreleases.helm.toolkit.fluxcd.io',
+        object('HelmRelease', { ...parts, spec: { targetNamespace: 'shop', ...parts.spec } }),
+        'x',
+        { namespace: 'flux-system', key: Buffer.from('/registry/helm.toolkit.fluxcd.io/helmreleases/flux-system/x') },
+      ),
       secret(2, namespace, 'pending-install'),
       change(3, 'jobs', hook, 'x', { manager: 'helm-controller' }),
       menu(4, 'helm-controller', { ...fluxLabels('helm', 'flux-system'), annotations }),
@@ -139,6 +163,22 @@ describe('a release that Flux installs into another namespace', () => {
     ])
     const { changes } = await release(scope, { cluster: 'prod', namespace, name: 'till' })
     expect(changes.map(({ revision }) => revision)).toEqual(revisions)
+  })
+
+  it('has the writes of a program that uses Helm as a library, and is found by its name', async () => {
+    const scope = await scopeOf([
+      { ...secret(1, 'shop', 'pending-install'), manager: 'installer' },
+      menu(2, 'installer', { annotations }),
+      { ...menu(3, 'autoscaler', { annotations }), op: 'update' },
+      { ...secret(4, 'shop', 'deployed'), manager: 'installer' },
+    ])
+    const { changes } = await release(scope, { cluster: 'prod', namespace: 'shop', name: 'till' })
+    expect(changes.map(({ revision }) => revision)).toEqual(['2'])
+    const titlesOf = async (q: string) =>
+      (await search(scope, { cluster: 'prod', q, limit: 5 })).operations.map(({ title }) => title)
+    const title = 'Helm install of till in shop'
+    for (const q of ['till', 'shop/till', 'till v1', title]) expect(await titlesOf(q)).toEqual([title])
+    for (const q of ['till 2', 'bank/till', 'shop']) expect(await titlesOf(q)).toEqual([])
   })
 })
 

@@ -24,6 +24,7 @@ import { AuthorRows } from './AuthorRows'
 import { ChangeSummary, ChangeTime, Manager, OpMark, unknownManagerReason } from './ChangeParts'
 import { FieldList } from './FieldList'
 import { GitopsRows } from './GitopsRows'
+import { OperationRow } from './OperationRow'
 import { UndoButton } from './UndoButton'
 import { ifPlaceholderDiffers, useRevealedDiff } from './useRevealedDiff'
 import './changePanel.css'
@@ -149,6 +150,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
       {change.op === 'update' && content}
       <dl className="kv">
         <AuthorRows cluster={cluster} change={change} />
+        <OperationRow cluster={cluster} change={change} />
         <dt>Manager</dt>
         <dd>
           {change.manager === null ? (

@@ -4,6 +4,7 @@ import { useApi } from '@/app/_client/useApi'
 import { Time } from '@/app/_ui/Figures'
 import type { Change, SyncedRevision } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
+import { syncedParts } from '@/lib/format/operationText'
 
 /** Shows the Argo CD or Flux sync that caused a change, or flags the change as a manual edit. */
 export function GitopsRows({
@@ -53,13 +54,9 @@ export function GitopsRows({
   )
 }
 
-const nouns = { commit: 'commit', chart: 'chart version', artifact: 'artifact' } as const
-
-function Synced({ revision: { commit, url, kind } }: { revision: SyncedRevision }) {
-  const short =
-    kind === undefined
-      ? commit.replace(/^([0-9a-f]{7})[0-9a-f]{33,}$/, '$1')
-      : commit.replace(/(sha256:[0-9a-f]{12})[0-9a-f]+$/, '$1')
+export function Synced({ revision }: { revision: SyncedRevision }) {
+  const { commit, url } = revision
+  const { noun, short } = syncedParts(revision)
   const text = (
     <span className="mono" title={commit}>
       {short}
@@ -67,7 +64,7 @@ function Synced({ revision: { commit, url, kind } }: { revision: SyncedRevision 
   )
   return (
     <>
-      {nouns[kind ?? 'commit']}{' '}
+      {noun}{' '}
       {url === null ? (
         text
       ) : (

@@ -1,8 +1,8 @@
 'use client'
 
 import type { Change } from '@/lib/contract'
+import { isUndoable } from '@/lib/format/undoable'
 import { RollBackChange } from '../../compare/RollBackChange'
-import { isUndoable } from './undoable'
 
 /** Opens the rollback of one change, of a Kubernetes object or of a plain key. */
 export function UndoButton({ cluster, change }: { cluster: string; change: Change }) {

@@ -5,8 +5,10 @@ import { Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
 import { groupBy } from '@/lib/core/groupBy'
 import { type ChangeEntry, countObjects, heartbeatLines } from '@/lib/format/changeEntries'
+import { sharedBranch } from '@/lib/format/operationName'
 import { isMinor, mostImportantFirst, versionsOfOperation } from '@/lib/format/operationOrder'
 import { objectNameParts } from '../objectNames'
+import { SyncedAt } from './OperationParts'
 import type { useReadPastNoise } from './useReadPastNoise'
 
 const MAX_NAMED = 3
@@ -25,6 +27,7 @@ export function groupNameParts({ kind, change, changes }: ChangeEntry): ReturnTy
   const namespaces = [...new Set(changes.flatMap(({ namespace }) => namespace ?? []))]
   const where = namespaces.length > 1 ? `${formatCount(namespaces.length)} namespaces` : (namespaces[0] ?? null)
   if (kind === 'first-read') return { kind: '', name: 'First read', where }
+  if (kind === 'series') return { kind: null, name: `${sharedBranch(changes)}…`, where }
   if (kind === 'operation') return { kind: '', name: showLine(change.grouping?.operation?.title ?? ''), where }
   const [parts, others] = [objectNameParts(change), countObjects(changes) - 1]
   return others === 0 ? parts : { ...parts, name: `${parts.name} and ${formatCount(others)} more`, where }
@@ -42,7 +45,7 @@ export function groupText({ kind, change, changes }: ChangeEntry, isMinimum = fa
     (one) => one.resource,
   )
   const objects = [...groupBy(writes, (one) => one.key).values()].flatMap((own) => own.slice(0, 1))
-  const titleOf = (one: Change) => `${objectNameParts(one).kind} ${objectNameParts(one).name}`
+  const titleOf = (one: Change) => [objectNameParts(one).kind, objectNameParts(one).name].filter(Boolean).join(' ')
   const [first] = objects
   if (first === undefined) return { head: count, detail: ' to Helm’s own records' }
   const versions = versionsOfOperation(writes.map(operationOf))
@@ -74,6 +77,7 @@ export function GroupSummary({ entry, isMinimum }: { entry: ChangeEntry; isMinim
   const { head, detail } = groupText(entry, isMinimum)
   return (
     <span title={head + detail}>
+      {entry.kind === 'operation' && <SyncedAt changes={entry.changes} />}
       <b>{head}</b>
       <span className="mid">{detail}</span>
     </span>

@@ -6,6 +6,7 @@ import { MarkTag } from '@/app/_ui/MarkTag'
 import { leaderChangeId } from '@/lib/contract/plain'
 import { leaderMoveText } from '@/lib/format/leaderMove'
 import { RewritesNote } from './GroupParts'
+import { OperationNote } from './OperationParts'
 import type { LogRow } from './prepareRows'
 
 /** A full-width row between changes that shows a leader change, a gap or a note. */
@@ -40,5 +41,6 @@ export function SpanningRow({ row, membersHref }: { row: LogRow; membersHref: (t
 /** The content of a heading or a note, or null for any other row. */
 export function textRowOf(row: LogRow) {
   if (row.kind === 'heading') return <span className="log-heading">{row.text}</span>
-  return row.kind === 'note' ? <RewritesNote entry={row.entry} /> : null
+  if (row.kind !== 'note') return null
+  return row.entry.kind === 'operation' ? <OperationNote entry={row.entry} /> : <RewritesNote entry={row.entry} />
 }

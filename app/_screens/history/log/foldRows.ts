@@ -21,7 +21,9 @@ export function foldRows(rows: readonly LogRow[], opened: ReadonlySet<string>, i
     const isMinimum = isPartial && mayContinue(entry, changes.at(-1))
     const group: LogRow = { kind: 'group', id, entry, isOpen, isMinimum }
     if (!isOpen) return group
-    const note: LogRow[] = entry.kind === 'rewrites' ? [{ kind: 'note', id: `note-${id}`, entry }] : []
+    const note: LogRow[] = ['rewrites', 'operation'].includes(entry.kind)
+      ? [{ kind: 'note', id: `note-${id}`, entry }]
+      : []
     const ordered =
       entry.kind === 'operation'
         ? mostImportantFirst(entry.changes, ({ grouping }) => grouping?.operation)

@@ -2,7 +2,7 @@
 
 import { useMemo } from 'react'
 import { CaveatScope } from '@/app/_client/caveats'
-import { formatCount } from '@/app/_client/format'
+import { plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
@@ -12,9 +12,11 @@ import { EmptyState, queryState } from '@/app/_ui/States'
 import type { Change } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/format/author'
+import { editHref } from '../../overview/prepareEdits'
 import { withoutDerived } from '../../overview/recentConfigChanges'
 import { ChangeSummary, ObjectName } from '../change/ChangeParts'
 import { rowIdOf } from '../changeId'
+import { GroupSummary, groupNameParts } from '../log/GroupParts'
 import { nearbyRows } from './prepareNearby'
 
 const WINDOW_MS = 60_000
@@ -43,6 +45,7 @@ function NearbyChanges({ cluster, version }: { cluster: string; version: Change 
     resource: withoutDerived,
     ...(namespace === null ? { prefix: parent } : { namespace: [namespace] }),
     limit: MAX_CHANGES,
+    grouping: 'true',
   } as const
   // A past window cannot change, so it gets a topic that live updates do not announce.
   const options = { refresh: { topic: settled ? 'recorded' : 'changes', everyMs: LIVE_EVERY_MS } } as const
@@ -58,11 +61,11 @@ function NearbyChanges({ cluster, version }: { cluster: string; version: Change 
   )
   const shared = useSharedSearch()
   const nearby = useMemo(
-    () => nearbyRows([...(before.data?.items ?? []), ...(after.data?.items ?? [])], version),
+    () => nearbyRows([...(after.data?.items.toReversed() ?? []), ...(before.data?.items ?? [])], version),
     [before.data, after.data, version],
   )
   const hasMore = [before, after].some(({ data }) => data?.nextCursor)
-  const isEmpty = nearby.rows.length <= 1
+  const isEmpty = nearby.rows.every(({ entry, self }) => self && entry.changes.length === 1)
   return (
     <Panel
       title="Within a minute"
@@ -78,10 +81,21 @@ function NearbyChanges({ cluster, version }: { cluster: string; version: Change 
           <EmptyState title="No other configuration change" />
         ) : (
           <ul className="nearby-list">
-            {nearby.rows.map(({ change, offset, self, times }) => (
+            {nearby.rows.map(({ entry, change, offset, self }) => (
               <li key={rowIdOf(change)} data-self={self}>
                 <time dateTime={change.at}>{offset}</time>
-                {self ? (
+                {entry.kind !== 'change' ? (
+                  <div>
+                    {self && <b>This change, in </b>}
+                    <a className="nearby-name" href={editHref(cluster, entry)}>
+                      {groupNameParts(entry).name}
+                    </a>
+                    <small>
+                      <GroupSummary entry={entry} isMinimum={hasMore} />
+                      {writerOf(change)}
+                    </small>
+                  </div>
+                ) : self ? (
                   <b>This change</b>
                 ) : (
                   <div>
@@ -90,7 +104,7 @@ function NearbyChanges({ cluster, version }: { cluster: string; version: Change 
                     </a>
                     <small>
                       <ChangeSummary change={change} />
-                      {[writerOf(change), times > 1 && `${formatCount(times)} times`].filter(Boolean).join(', ')}
+                      {writerOf(change)}
                     </small>
                   </div>
                 )}
@@ -100,9 +114,7 @@ function NearbyChanges({ cluster, version }: { cluster: string; version: Change 
         ))}
       {(hasMore || nearby.left > 0) && (
         <p className="nearby-left">
-          {hasMore
-            ? 'There are more changes. History lists them all.'
-            : `${formatCount(nearby.left)} more changes to other keys`}
+          {hasMore ? 'There are more changes. History lists them all.' : plural(nearby.left, 'more change')}
         </p>
       )}
     </Panel>

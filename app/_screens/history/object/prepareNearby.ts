@@ -1,52 +1,51 @@
 import { keyText } from '@/app/_client/keyName'
 import type { Change } from '@/lib/contract'
+import { type ChangeEntry, entriesOf } from '@/lib/format/changeEntries'
 import { rowIdOf } from '../changeId'
 
-/** A key that changed at about the same time as the selected version. `change` is its closest change in time. */
+/** A row of History from about the time of the selected version. */
 export interface NearbyRow {
+  readonly entry: ChangeEntry
+  /** The entry's closest change in time. */
   readonly change: Change
   /** The formatted time offset, such as "−8 s". */
   readonly offset: string
+  /** True if the entry has the selected version. */
   readonly self: boolean
-  /** How many times the key changed in the window. */
-  readonly times: number
 }
 
 const MAX_ROWS = 12
 
+/** `changes` must be sorted newest first. `left` counts those that got no row. */
 export function nearbyRows(
   changes: readonly Change[],
   self: Change,
 ): { readonly rows: readonly NearbyRow[]; readonly left: number } {
   const atMs = Date.parse(self.at)
   const distanceMs = (change: Change) => Math.abs(Date.parse(change.at) - atMs)
-  const nearest = new Map<string, { change: Change; times: number }>()
-  for (const change of changes) {
-    const key = keyText(change)
-    if (key === keyText(self)) continue
-    const known = nearest.get(key)
-    if (known === undefined) nearest.set(key, { change, times: 1 })
-    else
-      nearest.set(key, {
-        change: distanceMs(change) < distanceMs(known.change) ? change : known.change,
-        times: known.times + 1,
-      })
+  const isSelf = (change: Change) => rowIdOf(change) === rowIdOf(self)
+  // The page already lists the other versions of its own key.
+  const entries = entriesOf(
+    changes.filter((one) => isSelf(one) || keyText(one) !== keyText(self)),
+    { withSeries: true },
+  )
+  const rowOf = (entry: ChangeEntry): NearbyRow => {
+    const own = entry.changes.find(isSelf)
+    const change = own ?? entry.changes.reduce((best, one) => (distanceMs(one) < distanceMs(best) ? one : best))
+    return { entry, change, self: own !== undefined, offset: formatOffset(Date.parse(change.at) - atMs) }
   }
-  const others = [...nearest.values()].sort((a, b) => a.times - b.times || distanceMs(a.change) - distanceMs(b.change))
-  const shown = others.slice(0, MAX_ROWS)
-  const rows = [...shown, { change: self, times: 1 }]
-    .sort(
-      (a, b) =>
-        Date.parse(a.change.at) - Date.parse(b.change.at) ||
-        Number(BigInt(a.change.revision) - BigInt(b.change.revision)),
-    )
-    .map(({ change, times }) => ({
-      change,
-      times,
-      self: rowIdOf(change) === rowIdOf(self),
-      offset: formatOffset(Date.parse(change.at) - atMs),
-    }))
-  return { rows, left: others.length - shown.length }
+  const all = entries.map(rowOf)
+  const own = all.find((row) => row.self) ?? rowOf({ kind: 'change', change: self, changes: [self] })
+  const isNoise = ({ entry }: NearbyRow) => Number(entry.kind === 'rewrites')
+  const others = all
+    .filter((row) => row !== own)
+    .sort((a, b) => isNoise(a) - isNoise(b) || distanceMs(a.change) - distanceMs(b.change))
+  const rows = [...others.slice(0, MAX_ROWS), own].sort(
+    (a, b) =>
+      Date.parse(a.change.at) - Date.parse(b.change.at) ||
+      Number(BigInt(a.change.revision) - BigInt(b.change.revision)),
+  )
+  return { rows, left: others.slice(MAX_ROWS).reduce((sum, { entry }) => sum + entry.changes.length, 0) }
 }
 
 function formatOffset(ms: number): string {

@@ -1,6 +1,7 @@
 'use client'
 
 import { useMemo } from 'react'
+import { goTo } from '@/app/_client/navigation'
 import { useApi } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
@@ -10,9 +11,8 @@ import { SearchField } from '@/app/_ui/SearchField'
 import { queryState } from '@/app/_ui/States'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { ReleaseRevision, ResponseOf } from '@/lib/contract'
+import { operationHrefOf } from '../../history/changeId'
 import { authorOf, namespacedName } from '../workloadLabels'
-import { ReleaseDetail } from './ReleaseDetail'
-import { releaseTone } from './releaseHeadline'
 
 const idOf = (one: ReleaseRevision) => `${namespacedName(one)}/${one.version}/${one.fromRevision}`
 const statusOf = ({ status, deleted }: ReleaseRevision) => `${status ?? 'unknown'}${deleted ? ', deleted' : ''}`
@@ -24,7 +24,8 @@ function outcomeOf({ outcome, rollout, toRevision }: Row): { tone: StatusTone; t
   if (outcome !== 'failed' && rollout === 'failed') return { tone: 'critical', text: 'rollout failed' }
   if (outcome !== 'failed' && (rollout === 'in-progress' || toRevision === null))
     return { tone: 'progress', text: 'running' }
-  return { tone: releaseTone(outcome), text: outcome ?? 'unknown' }
+  if (outcome === null) return { tone: 'unknown', text: 'unknown' }
+  return { tone: outcome === 'failed' ? 'critical' : outcome === 'deployed' ? 'ok' : 'info', text: outcome }
 }
 
 const columns: readonly Column<Row>[] = [
@@ -73,9 +74,8 @@ const columns: readonly Column<Row>[] = [
   },
 ]
 
-/** The revisions of Helm releases, and what the selected one changed. */
+/** The revisions of Helm releases. Each opens the page of its operation. */
 export function ReleasesScreen({ cluster }: { cluster: string }) {
-  const [selected, select] = useUrlParam('release')
   const [search, setSearch] = useUrlParam('q')
   const query = useApi('releases', { cluster })
   const all = query.data?.items
@@ -83,13 +83,8 @@ export function ReleasesScreen({ cluster }: { cluster: string }) {
     () => (all ?? []).filter((one) => namespacedName(one).includes(search?.trim().toLowerCase() ?? '')),
     [all, search],
   )
-  const shown = rows.find((one) => idOf(one) === selected) ?? rows[0]
-  const latest = shown && rows.find((one) => namespacedName(one) === namespacedName(shown))
   return (
     <div className="stack">
-      {shown !== undefined && (
-        <ReleaseDetail key={idOf(shown)} cluster={cluster} revision={shown} isLatest={shown === latest} />
-      )}
       <Panel
         title="Helm releases"
         note={query.data?.truncated ? 'only the newest revisions' : undefined}
@@ -117,8 +112,7 @@ export function ReleasesScreen({ cluster }: { cluster: string }) {
             rows={rows}
             columns={columns}
             rowKey={idOf}
-            maxHeightPx={480}
-            onOpen={(one) => select(idOf(one))}
+            onOpen={(one) => goTo(operationHrefOf(cluster, { ...one, revision: one.fromRevision, ordinal: 0 }))}
           />
         )}
       </Panel>

@@ -6,6 +6,7 @@ import { limitedReader } from '@/lib/access/limitedReader'
 import { downloads } from '@/lib/api/handlers'
 import { endpoints } from '@/lib/contract'
 import { hourMs, minuteMs } from '@/lib/core/time/lengths'
+import { totalsText } from '@/lib/format/summary'
 import { openOperatorWriter } from '@/lib/store'
 import { quoting } from '../../../support/alerts/sentTexts'
 import { replayedCluster } from '../../../support/history/replayedCluster'
@@ -49,6 +50,7 @@ it('has one row for each cause of a bad morning, and what still fails comes firs
     ['over', 20, 'Deployment shop/checkout has Pods that crash', null, 'Rolled back, over after 12 min'],
     ['routine', 60, 'Changed ConfigMap shop/search-config', ben, ''],
     ['routine', 50, 'Changed ConfigMap shop/search-config', ben, ''],
+    ['routine', 20, 'Changed ConfigMap shop/checkout-config', ben, ''],
     ['routine', 5, 'Deploy of Deployment shop/search', ben, 'Rolled out'],
   ])
   const [failing, , incident, undone, edit] = summary.items
@@ -58,18 +60,18 @@ it('has one row for each cause of a bad morning, and what still fails comes firs
   )
   expect(edit.detail).toContain('plum')
   const [lane] = summary.lanes
-  expect(lane.counts).toMatchObject({ incidents: 1, leaderChanges: 0, failedDeploys: 2, deploys: 1, edits: 2 })
+  expect(lane.counts).toMatchObject({ incidents: 1, leaderChanges: 0, failedDeploys: 2, deploys: 1, edits: 3 })
   expect(lane.unrecorded.map(({ from, to }) => [minuteOf(from), minuteOf(to)])).toEqual([[89, 100]])
 
   // A past range knows how its events ended, and a limit hides no trouble behind routine work.
   const early = await day.request('summary', { from: `${day.msOf(10)}`, to: `${day.msOf(25)}` })
-  expect(rowsOf(early)).toEqual([['over', 20, undone.title, null, 'Over after 12 min']])
+  expect(rowsOf(early)).toEqual([['over', 20, undone.title, null, 'Over after 12 min'], rowsOf(summary)[6]])
   const late = await day.request('summary', { from: '-5m' })
   expect(rowsOf(late)).toEqual([['open', 105, failing.title, argo, 'Open for 14 min']])
   const short = await day.request('summary', { from: '-2h', limit: '1' })
   expect([short.items.map(({ state }) => state), short.omitted]).toEqual([
     ['open', 'over', 'routine'],
-    { open: 0, over: 2, routine: 2 },
+    { open: 0, over: 2, routine: 3 },
   ])
 
   for (const text of [
@@ -176,6 +178,23 @@ it('finds an edit behind the heartbeats of an application, and keeps a key that 
   ])
 })
 
+it('counts a burst of new keys exactly, names its prefix and start, and finds the edits around it', async () => {
+  const put = (second: number, key: string) => ({ atMs: startMs + second * 1_000, key, value: Buffer.from('a') })
+  const burst = Array.from({ length: 1_234 }, (_, at) => put(120 + at, `/jobs/queue/${at}`))
+  const scattered = Array.from({ length: 400 }, (_, at) => put(4_000 + at, `/tenant-${at}/plan`))
+  const writes = [put(5, '/app/config/early'), ...burst, put(1_400, '/app/config/a'), ...scattered]
+  const day = await replayedCluster({ startMs, writes, rules: [] })
+  await day.runUntil(startMs + 2 * hourMs, hourMs)
+  const summary = await day.request('summary', { to: `${startMs + hourMs}` })
+  expect(summary.items.map(({ title, from, detail }) => [title, minuteOf(from), detail])).toEqual([
+    ['Created /app/config/a', 23, expect.any(String)],
+    [expect.stringContaining('under /jobs/queue/'), 2, '1,234 changes'],
+    ['Created /app/config/early', 0, expect.any(String)],
+  ])
+  expect(totalsText(summary)).toBe('1,236 changes by people')
+  expect(totalsText(await day.request('summary'))).toBe('at least 300 changes by people')
+})
+
 it('reports as many events as the screen can list, and counts the others', async () => {
   const keys = Array.from({ length: 203 }, (_, at) => `/app/setting-${at}`)
   const writes = keys.map((key, at) => ({ atMs: startMs + (at + 1) * 6 * minuteMs, key, value: Buffer.from('on') }))
@@ -203,7 +222,13 @@ it('does not say "Rolled out" of a command that was partly undone, and keeps a l
       JSON.stringify({
         apiVersion: 'apps/v1',
         kind: 'Deployment',
-        metadata: { name, namespace: name === 'solo' ? 'data' : 'shop', uid: name, generation },
+        metadata: {
+          name,
+          namespace: name === 'solo' ? 'data' : 'shop',
+          uid: name,
+          generation,
+          managedFields: [{ manager: name === 'solo' ? 'tide' : 'kubectl', time: `2026-01-0${generation}T00:00:00Z` }],
+        },
         spec: { replicas: 1, template: { spec: { containers: [{ name, image: image(name, tag) }] } } },
         status: {
           observedGeneration: generation,
@@ -220,15 +245,15 @@ it('does not say "Rolled out" of a command that was partly undone, and keeps a l
       }),
     ),
   })
-  const names = ['api', 'web', 'solo']
+  const names = ['api', 'web', 'cart', 'solo']
   const conditions = [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate' }]
   const day = await replayedCluster({
     startMs,
     rules: [],
     setup: names.map((name) => write(0, name, 1, '1', 1)),
     writes: [
-      ...names.map((name, at) => write(10 + at, name, 2, '2', 0)),
-      ...['web', 'solo'].map((name) => write(20, name, 2, '2', 1)),
+      ...names.map((name, at) => write(10 + at / 10, name, 2, '2', 0)),
+      ...['web', 'cart', 'solo'].map((name) => write(20, name, 2, '2', 1)),
       write(50, 'solo', 2, '2', 0, { conditions }),
       write(200, 'api', 3, '1', 1),
     ],
@@ -238,7 +263,7 @@ it('does not say "Rolled out" of a command that was partly undone, and keeps a l
     expect.arrayContaining([
       expect.objectContaining({ state: 'open', kind: 'problem', title: 'Deployment data/solo cannot create its Pods' }),
       expect.objectContaining({ state: 'routine', title: 'Deploy of Deployment data/solo' }),
-      expect.objectContaining({ title: 'Deploy of Deployment shop/api and 1 more', outcome: 'Rolled back' }),
+      expect.objectContaining({ title: 'Deploy of Deployment shop/api and 2 more', outcome: 'Rolled back' }),
     ]),
   )
 })

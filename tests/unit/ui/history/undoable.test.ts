@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { isUndoable } from '@/app/_screens/history/change/undoable'
+import { isUndoable } from '@/lib/format/undoable'
 import { changeAt } from '../historyFixtures'
 
 it.each([

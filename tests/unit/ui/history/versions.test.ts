@@ -212,14 +212,14 @@ describe('version timeline', () => {
 })
 
 describe('nearby changes', () => {
-  it('lists the closest change of each key in time order', () => {
+  it('lists the changes of other keys in time order', () => {
     const self = changeAt(30)
     const other = (n: number, key: string) => changeAt(n, { key })
-    const { rows, left } = nearbyRows([other(10, 'b'), other(25, 'b'), self, other(31, 'c'), other(50, 'b')], self)
-    expect(rows.map(({ change, offset, times, self: own }) => [change.revision, offset, times, own])).toEqual([
-      ['25', '−5 s', 3, false],
-      ['30', '0 s', 1, true],
-      ['31', '+1 s', 1, false],
+    const { rows, left } = nearbyRows([other(31, 'c'), self, changeAt(28), other(25, 'b')], self)
+    expect(rows.map(({ change, offset, self: own }) => [change.revision, offset, own])).toEqual([
+      ['25', '−5 s', false],
+      ['30', '0 s', true],
+      ['31', '+1 s', false],
     ])
     expect(left).toBe(0)
   })

@@ -1,6 +1,6 @@
-import type { Change } from '@/lib/contract'
-import { isEditOrRoutine } from '@/lib/contract/plain'
-import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
+import type { Change } from '../contract'
+import { isEditOrRoutine } from '../contract/plain'
+import { isKubernetesObject } from '../core/cluster/resourceLabel'
 
 /** Whether a change has something to undo. A key that was first seen in a listing has no known earlier state. */
 export function isUndoable(change: Change): boolean {
