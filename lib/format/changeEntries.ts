@@ -25,7 +25,7 @@ const minRewrittenObjects = 20
 /** Two quick commands look like one, and two rows say more than their count. */
 const minWrites = { helm: 2, sync: 2, command: 3, drain: 2, renewal: 2, transaction: 2 }
 /** This many plain keys that come or go under one prefix, with no longer pause, are a series. */
-const series = { minKeys: 10, maxPauseMs: 60_000 }
+const series = { minKeys: 10, maxPauseMs: 300_000 }
 /** A search that finds one or two objects of the first read shows their names. */
 const minFirstRead = 3
 

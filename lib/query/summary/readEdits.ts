@@ -117,5 +117,5 @@ const isFromBefore = ({ gaps }: Source['cluster'], { origin, epoch, revision }: 
   origin === 'resync' && gaps.some((gap) => gap.epoch === epoch && gap.beforeMs === null && revision <= gap.toRevision)
 
 /** A key with a lease is a session or a lock. Only the write that gave a permanent key its lease is configuration. */
-const isOfSession = ({ name, leaseId, significance }: ChangeRow) =>
-  name === null && leaseId !== 0n && significance !== 'spec'
+const isOfSession = ({ name, op, leaseId, significance }: ChangeRow) =>
+  name === null && (leaseId !== 0n || op === 'delete') && significance !== 'spec'

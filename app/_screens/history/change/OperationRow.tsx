@@ -1,6 +1,5 @@
 'use client'
 
-import { plural } from '@/app/_client/format'
 import { useApi } from '@/app/_client/useApi'
 import type { Change } from '@/lib/contract'
 import { operationHref } from '@/lib/contract/plain'
@@ -19,7 +18,6 @@ export function OperationRow({ cluster, change }: { cluster: string; change: Cha
         <a className="link" href={operationHref(cluster, found.id)}>
           {found.title}
         </a>
-        {found.tool !== 'transaction' && `, ${found.truncated ? 'at least ' : ''}${plural(found.changes, 'change')}`}
       </dd>
     </>
   )

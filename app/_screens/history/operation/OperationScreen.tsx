@@ -100,6 +100,7 @@ function Facts({ operation }: Props) {
         <dd>
           {truncated && 'At least '}
           {plural(changes, 'change')}
+          {release && <span className="mid">, besides Helm’s own records</span>}
           {tool === 'command' && changes > 1 && (
             <span className="mid">. Only their author, client and time tie them together.</span>
           )}
