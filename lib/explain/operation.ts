@@ -5,10 +5,11 @@ import { isGone } from '../kubernetes/dependencies/paths'
 import { isSyncManager, syncSourceOf, toolManagers } from '../kubernetes/dependencies/syncs'
 import type { CausalStep } from './chain'
 import { isByPerson } from './follow'
-import { annotatedRelease, helmRunOf, namesRelease } from './helmRun'
+import { annotatedRelease, type HelmRun, helmRunOf, namesRelease } from './helmRun'
 import { readObjectChange } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
 import { lastDeployed, releaseIn } from './rules/release'
+import { runningSync } from './runningSync'
 import type { ObjectChange } from './version'
 
 /** Groups writes into operations: a Helm revision with its retries, a GitOps sync, or one command. */
@@ -42,8 +43,19 @@ export function mayJoinOperation({ manager, by }: Pick<Change, 'manager' | 'by'>
   return /kubectl|helm/i.test(`${manager} ${by?.tool}`) || isSyncManager(manager)
 }
 
+interface Writer {
+  readonly tool: OperationTool
+  readonly title: string
+  readonly author: readonly unknown[]
+  readonly run: HelmRun | null
+  readonly sync?: { readonly key: string; readonly id: string }
+  /** Only that of a command has the author, because the others are known by their release or Application. */
+  readonly id: string
+  readonly atMs: number
+}
+
 /** Identifies who made a write, and with what. Null if nothing ties the write to others. */
-export async function writerOf(history: ObjectHistory, change: ObjectChange) {
+export async function writerOf(history: ObjectHistory, change: ObjectChange): Promise<Writer | null> {
   const { row, revision, before, after } = change
   const object = (after ?? before)?.object ?? {}
   if (history.isRelisted(row) || controllerOf(object) !== null) return null
@@ -56,17 +68,22 @@ export async function writerOf(history: ObjectHistory, change: ObjectChange) {
     title,
     author,
     run,
-    /** Only a command needs its author, because the others are known by their release or Application. */
     id: JSON.stringify([tool, tool === 'command' && author, parts]),
     atMs: request?.atMs ?? row.atMs,
   })
   if (run !== null) return writer('helm', `Helm ${run.action} of ${run.name}, revision ${run.version}`, run)
-  // The estimated times of backfilled changes cannot show that two writes were close together.
-  if (releaseIn(row) !== null || (request?.atMs === undefined && row.atSource !== 'observed')) return null
+  if (releaseIn(row) !== null) return null
   const metadata = metadataOf(object)
   const source = syncSourceOf(row.name, labelsIn(metadata, 'labels'), labelsIn(metadata, 'annotations'))
-  if (source !== null && toolManagers[source.tool].test(manager))
-    return writer('sync', `${source.tool} sync of ${source.name}`, source)
+  const isByTool = source !== null && toolManagers[source.tool].test(manager)
+  // Without an audit log, a deletion has no client. During a sync, it is most likely the pruning of that sync.
+  const mayBePruned = manager === '' && after === null && source?.isGuessed !== true
+  const sync = source && (isByTool || mayBePruned) ? await runningSync(history, source, revision) : null
+  const syncTitle = `${source?.tool} sync of ${source?.name}`
+  if (sync !== null) return { ...writer('sync', syncTitle, sync), sync }
+  // The estimated times of backfilled changes cannot show that two writes were close together.
+  if (request?.atMs === undefined && row.atSource !== 'observed') return null
+  if (isByTool) return writer('sync', syncTitle, source)
   // Where Secrets are not recorded, only the annotations and the time tie the writes of Helm together.
   const release = /helm/i.test(manager) ? annotatedRelease(change) : null
   if (release !== null) return writer('sync', `Helm release ${release.name}`, release)
@@ -87,13 +104,13 @@ async function undoneWrite(history: ObjectHistory, change: ObjectChange) {
   const found = releaseIn(change.row) === null ? await writerOf(history, change) : null
   // Helm does not roll back hooks, CRDs or the namespace.
   if (found === null || (found.run !== null && annotatedRelease(change) === null)) return null
-  const { tool, atMs, run, author, id } = found
+  const { tool, atMs, run, sync, author, id } = found
   // A retry starts from the same deployed revision as the attempt that failed.
   const writer =
     run === null
       ? JSON.stringify([author, id])
       : JSON.stringify([author, run.name, await lastDeployed(history, run, change.revision)])
-  return { change, writer, tool, atMs, key: change.key, isCreation: false }
+  return { change, writer, tool, sync, atMs, key: change.key, isCreation: false }
 }
 
 /** Returns the writes of a change's operation in its namespace, oldest first. They include the change. */

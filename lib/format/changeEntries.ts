@@ -1,6 +1,6 @@
 import type { Change } from '../contract'
 import { candidatesOf, filterWaitMs } from '../contract/plain'
-import { operationPauseMs, splitIntoOperations } from '../core/cluster/operations'
+import { operationPauseMs, pauseMsOf, splitIntoOperations } from '../core/cluster/operations'
 import { groupBy } from '../core/groupBy'
 
 /** Turns a list of changes into the entries that are displayed. Every change is in exactly one entry. */
@@ -58,7 +58,7 @@ export function operationsOfAnySize<T extends Change>(changes: readonly T[]): T[
     // Without an eviction, a cordon belongs to its command.
     if (drain !== undefined && hasEviction(drain, Date.parse(change.at)))
       return { writer: drain, tool: 'drain', atMs: Date.parse(change.at), key: keyOf(change), isCreation: false }
-    const isCreation = change.op === 'create' && !operation?.isHook
+    const isCreation = change.op === 'create'
     return operation === undefined ? null : { ...operation, key: keyOf(change), isCreation }
   })
     .flatMap(byKnownAuthor)
@@ -153,13 +153,13 @@ export function mayContinue({ kind, changes }: ChangeEntry, oldest: Change | und
   if (first === undefined || oldest === undefined) return false
   if (kind === 'first-read') return true
   if (kind === 'events') return first.op !== 'create'
-  const tool = first.grouping?.operation?.tool
-  if (kind !== 'operation' || tool === undefined)
+  const operation = first.grouping?.operation
+  if (kind !== 'operation' || operation === undefined)
     return Date.parse(first.at) - Date.parse(oldest.at) <= maxRewritePauseMs
-  if (tool === 'transaction') return first.revision === oldest.revision && first.ordinal > 0
+  if (operation.tool === 'transaction') return first.revision === oldest.revision && first.ordinal > 0
   // A run of Helm begins with the creation of its Secret.
   if (changes.some(({ op, name }) => op === 'create' && name?.startsWith('sh.helm.release.'))) return false
-  return Date.parse(first.at) - Date.parse(oldest.at) <= operationPauseMs[tool]
+  return Date.parse(first.at) - Date.parse(oldest.at) <= pauseMsOf(operation)
 }
 
 /** The lines of a cluster's configuration that name a rewrite as a heartbeat. Null if the setting cannot apply. */

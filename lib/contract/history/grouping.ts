@@ -15,7 +15,15 @@ export const changeGrouping = z.object({
         .object({ namespace: z.string(), name: z.string(), version: z.number().int(), action: z.string() })
         .optional()
         .describe('Set for a run of Helm. Its action is install, upgrade, rollback or uninstall.'),
-      isHook: z.literal(true).optional().describe('Set for a hook of Helm, which one run can create twice.'),
+      sync: z
+        .object({ key: z.string(), id: z.string() })
+        .optional()
+        .describe('Set if the Application or Flux object with this key reported a running sync, which `id` names.'),
+      requestedBy: z
+        .object({ key: z.string(), revision: z.string() })
+        .optional()
+        .describe('For the cleanup of a Namespace, its version that was being deleted.'),
+      isHook: z.literal(true).optional().describe('Set for a hook of Helm or Argo CD, which one run can create twice.'),
       rank: z
         .number()
         .int()

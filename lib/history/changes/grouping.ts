@@ -127,19 +127,21 @@ async function groupingOf(
   const change = isObject ? await readObjectChange(history, row) : null
   const writer = change && mayJoinOperation(item, change) ? await writerOf(history, change) : null
   if (change !== null && writer !== null) {
-    const { tool, title, atMs, run } = writer
+    const { tool, title, atMs, run, sync } = writer
     grouping.operation = {
       writer: idOf(tool === 'command' && authors, writer.id),
       tool,
       title,
       ...(run !== null && { release: run }),
+      ...(sync && { sync }),
       atMs,
       ...importanceOf(change, tool !== 'command'),
     }
   }
-  if (writer === null && (await isNamespaceCleanup(history, item))) {
+  const requestedBy = writer === null ? await deletedNamespaceOf(history, item) : null
+  if (requestedBy !== null) {
     const title = `Cleanup of the deleted Namespace ${item.namespace}`
-    grouping.operation = { writer: idOf(authors, title), tool: 'sync', title, atMs: row.atMs }
+    grouping.operation = { writer: idOf(authors, title), tool: 'sync', title, requestedBy, atMs: row.atMs }
   }
   if (item.op !== 'update' || writer?.tool === 'helm' || isNeverNoise(item)) return grouping
   const fields = await (isObject ? fieldsOfObject : fieldsOfPlainKey)(history, row)
@@ -168,10 +170,10 @@ async function isTemporaryKey(history: ObjectHistory, item: Change, key: string,
 }
 
 /** These deletions would otherwise bury the request that caused them, which has the author. */
-async function isNamespaceCleanup(history: ObjectHistory, { op, namespace, revision }: Change): Promise<boolean> {
-  if (op !== 'delete' || namespace === null) return false
+async function deletedNamespaceOf(history: ObjectHistory, { op, namespace, revision }: Change) {
+  if (op !== 'delete' || namespace === null) return null
   const found = await history.get('namespaces', null, namespace, BigInt(revision))
-  return found !== null && isGone(found.object)
+  return found !== null && isGone(found.object) ? { key: found.key, revision: String(found.revision) } : null
 }
 
 async function fieldsOfObject(history: ObjectHistory, row: ChangeRow): Promise<string[] | null> {

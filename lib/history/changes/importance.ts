@@ -2,11 +2,11 @@
 
 import { messagePhrase } from '../../applications/messageSummary'
 import { isGuarded } from '../../contract/history/presets'
-import { isHelmHook } from '../../explain/helmRun'
 import { releaseIn } from '../../explain/rules/release'
 import type { ObjectChange } from '../../explain/version'
 import { ranks } from '../../format/operationOrder'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { isHook as hasHookAnnotation } from '../../kubernetes/decode/hook'
 import { isGone, labelsOf } from '../../kubernetes/dependencies/paths'
 import type { Difference } from '../../kubernetes/describe/differences'
 import { changeOfObject } from '../../kubernetes/describe/objectChange'
@@ -17,7 +17,7 @@ const maxLeadLength = 160
 
 export function importanceOf(change: ObjectChange, isByHelm: boolean) {
   const [before, after] = [change.before?.object ?? null, change.after?.object ?? null]
-  const isHook = isByHelm && isHelmHook(change)
+  const isHook = isByHelm && hasHookAnnotation(after ?? before)
   const versions = isByHelm && !isHook ? versionsOf(before, after) : undefined
   const { kind, lead } = describe(change, versions !== undefined)
   return {

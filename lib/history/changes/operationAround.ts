@@ -1,5 +1,5 @@
 import { derivedResources } from '../../contract/plain'
-import { operationPauseMs } from '../../core/cluster/operations'
+import { pauseMsOf } from '../../core/cluster/operations'
 import { preparationMs } from '../../explain/helmRun'
 import { operationsOfAnySize } from '../../format/changeEntries'
 import { helmReleaseOf } from '../../format/helmRelease'
@@ -52,7 +52,9 @@ export async function operationAround(scope: Scope, cluster: ClusterRow, row: Ch
       scope.signal?.throwIfAborted()
       const writes = found()
       const edgeMs = (order === 'asc' ? writes[0] : writes.at(-1))?.row.atMs ?? row.atMs
-      const pauseMs = hasEndOfRun(writes, order) ? preparationMs : operationPauseMs[tool]
+      const pauseMs = hasEndOfRun(writes, order)
+        ? preparationMs
+        : pauseMsOf({ tool, sync: own.grouping?.operation?.sync })
       const isOutside = ({ atMs }: ChangeRow) => (order === 'asc' ? atMs - edgeMs : edgeMs - atMs) > pauseMs + lagMs
       if (isOutside(after)) break
       if (scanned >= maxScanned || similar.length - before >= maxWrites) {

@@ -107,6 +107,25 @@ export function syncAt({ tool, kind }: SyncSource, object: JsonObject, atMs: num
   })
 }
 
+/** Names the sync that an Application or a Flux object reports as running. Null if there is none. */
+export function runningSyncIn(object: JsonObject): string | null {
+  const status = objectAt(object, 'status')
+  const operation = objectAt(status, 'operationState')
+  if (operation.startedAt !== undefined)
+    return operation.finishedAt === undefined ? textAt(operation, 'startedAt') : null
+  const isRunning = conditionsOf(object)?.some((one) => one.type === 'Reconciling' && one.status === 'True')
+  return isRunning ? textAt(status, 'lastAttemptedRevision') : null
+}
+
+/** Whether such an object says that this sync has failed. Flux goes on reconciling after a failure. */
+export function hasSyncFailed(object: JsonObject, id: string): boolean {
+  const status = objectAt(object, 'status')
+  const { startedAt, phase } = objectAt(status, 'operationState')
+  if (startedAt !== undefined) return startedAt === id && (phase === 'Failed' || phase === 'Error')
+  const isFailing = conditionsOf(object)?.some((one) => one.type === 'Ready' && one.status === 'False') ?? false
+  return isFailing && status.lastAttemptedRevision === id
+}
+
 const sourcesIn = (parent: JsonObject) =>
   [...objectsAt(parent, 'sources'), objectAt(parent, 'source')].filter((source) => source.repoURL)
 

@@ -60,23 +60,25 @@ export async function changeOperation(
     isObject ? incidentsOf(scope, cluster, first, revisions) : [],
     itemsOf(scope, cluster, changes.slice(offset, offset + input.limit)),
   ])
-  const undone = [...changes, ...writes].find(
-    (one) => isUndoable(one) && !one.grouping?.operation?.isHook && one.grouping?.operation?.tool !== 'drain',
-  )
+  const undone =
+    operation?.requestedBy ??
+    [...changes, ...writes].find(
+      (one) => isUndoable(one) && !one.grouping?.operation?.isHook && one.grouping?.operation?.tool !== 'drain',
+    )
   return {
     ...heading,
     tool: operation?.tool === 'transaction' && writes.length === 1 ? null : (operation?.tool ?? null),
     to: timeOf(last.atMs),
     changes: changes.length,
     truncated: isTruncated,
-    outcome: outcomeOf(writes, rollouts, scope.nowMs),
+    outcome: await outcomeOf(scope, cluster, writes, rollouts),
     rollouts: leadFirst(rollouts).map((one) => ({
       ...workloadOf(one),
       outcome: one.outcome,
       convergedMs: one.convergedMs,
     })),
     incidents,
-    undo: undone ? { ...keyParams(undone), undo: undone.revision, epoch: undone.epoch, related: 'true' } : null,
+    undo: undone ? { ...keyParams(undone), undo: undone.revision, epoch: row.epoch, related: 'true' } : null,
     items,
     nextCursor: offset + items.length < changes.length ? String(offset + items.length) : null,
   }

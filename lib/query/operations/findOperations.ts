@@ -36,12 +36,8 @@ async function runsOf(scope: Scope, cluster: ClusterRow, words: readonly string[
   if (words.length > maxWords) return []
   const version = words.findLast((word) => /^v?\d{1,9}$/.test(word))?.replace('v', '')
   const names = words.filter((word) => !fillers.test(word) && /^[a-z\d][a-z\d.-]+$/.test(word))
-  const lists = await mapInBatches(names, (name) => {
-    const keyPart = bytesOfText(`/${releasePrefix}${name}${version === undefined ? '' : `.v${version}`}`)
-    return scope.reader.changes(cluster, { resources: ['secrets'], ops: ['create'], keyPart }, newest(50))
-  })
-  const rows = [...new Map(lists.flat().map((row) => [`${row.epoch} ${row.revision}`, row])).values()]
-    .filter(({ namespace, name }) => names.every((word) => `${namespace} ${name}`.includes(word)))
+  const exact = await runsNamed(scope, cluster, names, `.v${version ?? ''}`)
+  const rows = (exact.length > 0 || version !== undefined ? exact : await runsNamed(scope, cluster, names, ''))
     .filter(({ name, origin }) => origin === 'watch' && (version === undefined || name?.endsWith(`.v${version}`)))
     .sort((a, b) => b.atMs - a.atMs)
   const starts = await groupedChanges(scope, cluster, rows.slice(0, maxFound))
@@ -51,9 +47,26 @@ async function runsOf(scope: Scope, cluster: ClusterRow, words: readonly string[
   )
 }
 
+/** One word names the release, or with an empty `ending` begins its name. Any other word must be its namespace. */
+async function runsNamed(scope: Scope, cluster: ClusterRow, words: readonly string[], ending: string) {
+  const lists = await mapInBatches([...new Set(words)], (name) => {
+    const namespaces = words.toSpliced(words.indexOf(name), 1)
+    const keyPart = bytesOfText(`/${releasePrefix}${name}${ending}`)
+    const filter = {
+      resources: ['secrets'],
+      ops: ['create'],
+      keyPart,
+      ...(namespaces.length > 0 && { namespaces }),
+    } as const
+    return namespaces.length > 1 ? Promise.resolve([]) : scope.reader.changes(cluster, filter, newest(50))
+  })
+  return lists.flat()
+}
+
 const sources = ['applications.argoproj.io', 'kustomizations.kustomize.toolkit.fluxcd.io']
 /** A sync names its commit within this time of its writes. */
 const syncMs = 10 * minuteMs
+const maxSyncWrites = 1_000
 
 /** The objects of a sync do not have its commit. Its Application or Kustomization shows when it ran. */
 async function syncsOf(scope: Scope, cluster: ClusterRow, commit: string): Promise<OperationHeading[]> {
@@ -66,18 +79,20 @@ async function syncsOf(scope: Scope, cluster: ClusterRow, commit: string): Promi
   )
   const mentions = searches.flatMap(({ rows }) => rows.map(({ atMs }) => ({ fromMs: atMs, toMs: atMs })))
   const found: OperationHeading[] = []
+  let untilMs = Math.max(...searches.map(({ unsearched }) => unsearched?.atMs ?? 0))
   for (const { fromMs, toMs } of chained(mentions, 2 * syncMs)
     .map(hullOf)
     .reverse()
     .slice(0, maxFound)) {
     const filter = {
       managers: syncManagers,
-      notResources: sources,
       significances: ['spec', 'metadata'] as const,
       fromMs: fromMs - syncMs,
       toMs: toMs + syncMs,
     }
-    const writes = await groupedChanges(scope, cluster, await scope.reader.changes(cluster, filter, newest(1_000)))
+    const rows = await scope.reader.changes(cluster, filter, newest(maxSyncWrites))
+    untilMs = Math.max(untilMs, rows[maxSyncWrites - 1]?.atMs ?? 0)
+    const writes = await groupedChanges(scope, cluster, rows)
     const headings = await mapInBatches(operationsOfAnySize(writes).reverse(), (own) =>
       operationHeading(scope, cluster, own),
     )
@@ -85,7 +100,6 @@ async function syncsOf(scope: Scope, cluster: ClusterRow, commit: string): Promi
       ...headings.filter(({ sync }) => [sync, ...(sync?.others ?? [])].some((one) => one?.commit.startsWith(commit))),
     )
   }
-  const untilMs = Math.max(...searches.map(({ unsearched }) => unsearched?.atMs ?? 0))
   if (found.length === 0 && untilMs > 0)
     addCaveat(scope, 'limit', `Commits may not be found before ${formatUtc(untilMs)}.`, null, untilMs)
   return found

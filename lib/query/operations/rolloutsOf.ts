@@ -31,7 +31,8 @@ export async function rolloutsOf(
   })
 }
 
-const rankOf = ({ outcome }: Rollout) => (outcome === 'in-progress' ? 0 : outcome === 'converged' ? 2 : 1)
+const ranks = ['in-progress', 'failed', 'rolled-back', 'superseded', 'deleted', 'converged']
+const rankOf = ({ outcome }: Rollout) => ranks.indexOf(outcome)
 
 /** The first one gives its outcome to all of them. */
 export const leadFirst = (rollouts: readonly Rollout[]): Rollout[] =>

@@ -2,7 +2,7 @@ import { commandTargetOf, type RollbackAdvice } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { readObjectChange } from '../../explain/lastBreak'
 import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
-import { derivedResources, operationOf, writerOf } from '../../explain/operation'
+import { operationOf, writerOf } from '../../explain/operation'
 import { workloadResources } from '../../explain/ownership'
 import type { ObjectChange } from '../../explain/version'
 import { helm, kubectl } from '../../format/clusterCommands'
@@ -15,6 +15,7 @@ import { helmTargetOf } from '../../history/restore/canRollBack'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { isSame, labelsOf, objectIn, objectsIn } from '../../kubernetes/dependencies/paths'
 import { entriesOf, podSpecOf, referencesOf, templateOf } from '../../kubernetes/dependencies/podSpec'
+import { isSyncManager } from '../../kubernetes/dependencies/syncs'
 import { keepRedacted } from '../../kubernetes/restore/keepRedacted'
 import type { ChangeRow } from '../../store/store'
 
@@ -73,36 +74,52 @@ export const conflictAdvice = (change: ChangeRow, reason: string, restored = cha
       `Restoring its state at revision ${restored} would also revert the later changes.`,
   )
 
-/** Returns the writes of a change's operation that an undo can cover, oldest first. */
-export function undoneOperation(scope: Scope, history: ObjectHistory, change: ObjectChange) {
+interface UndoneOperation {
+  /** The writes that an undo can cover, oldest first. */
+  readonly writes: readonly ObjectChange[]
+  /** Only their time ties the writes of a command together. */
+  readonly isGuess: boolean
+  /** What no undo of the operation covers. */
+  readonly doubts: readonly string[]
+}
+
+export function undoneOperation(scope: Scope, history: ObjectHistory, change: ObjectChange): Promise<UndoneOperation> {
   return history.cached(`undone ${change.revision}`, async () => {
     const tool = (await writerOf(history, change))?.tool
+    const isUnseen = tool === undefined && isSyncManager(change.row.manager) && change.row.atSource !== 'observed'
+    const unseen = 'The sync can have made further changes, which were not recorded as a part of it.'
     // Helm's rollback also undoes the earlier attempts of a run.
     if (tool !== 'sync' && tool !== 'command')
-      return { writes: await operationOf(history, change), isGuess: false, isTruncated: false }
+      return { writes: await operationOf(history, change), isGuess: false, doubts: isUnseen ? [unseen] : [] }
     const { writes, isTruncated } = await operationAround(scope, history.cluster, change.row)
-    const read = ({ row }: (typeof writes)[number]) => {
-      if (row.revision === change.revision) return [Promise.resolve(change)]
-      return derivedResources.includes(row.resource ?? '') ? [] : [readObjectChange(history, row)]
+    const others = writes.filter(({ row }) => row.revision !== change.revision)
+    // The earlier version of a hook would run an old migration again.
+    const hooks = others.filter(({ grouping }) => grouping?.operation?.isHook)
+    const undone = others.filter((one) => !hooks.includes(one) && one.grouping?.operation?.tool !== 'drain')
+    const read = await Promise.all(undone.map(({ row }) => readObjectChange(history, row)))
+    const names = [...new Set(hooks.map(titleOf))].slice(0, maxNamedObjects).join(', ')
+    return {
+      writes: [change, ...read].sort((a, b) => Number(a.revision - b.revision)),
+      isGuess: tool === 'command',
+      doubts: [
+        ...(hooks.length > 0 ? [`What its hooks did is not undone: ${names}.`] : []),
+        ...(isTruncated ? ['The operation is so large that it can have more changes, which this does not undo.'] : []),
+      ],
     }
-    // Only their time ties the writes of a command together.
-    return { writes: await Promise.all(writes.toReversed().flatMap(read)), isGuess: tool === 'command', isTruncated }
   })
 }
 
 /** Names the objects of an operation that an undo of only the `undone` writes leaves as they are. */
 export function leftOutAdvice(
-  { writes, isGuess, isTruncated }: Awaited<ReturnType<typeof undoneOperation>>,
+  { writes, isGuess, doubts }: UndoneOperation,
   undone: readonly ObjectChange[],
 ): RollbackAdvice[] {
   const keys = new Set(undone.map(({ key }) => key))
   const others = [...new Map(writes.flatMap(({ key, row }) => (keys.has(key) ? [] : [[key, titleOf(row)]]))).values()]
-  const unseen = 'The operation is so large that it can have more changes, which this does not undo.'
-  if (others.length === 0) return isTruncated ? adviceOf('operation', unseen) : []
-  const count = `${isTruncated ? 'at least ' : ''}${plural(others.length, 'other object')}`
   const names = `${others.length > maxNamedObjects ? 'Among them' : 'Left out'}: ${others.slice(0, maxNamedObjects).join(', ')}`
   const writer = isGuess ? 'The same command, or another at that time,' : 'The same operation'
-  return adviceOf('operation', `${writer} wrote ${count}, which this does not undo. ${names}.`)
+  const text = `${writer} wrote ${plural(others.length, 'other object')}, which this does not undo. ${names}.`
+  return adviceOf('operation', ...(others.length > 0 ? [text] : []), ...doubts)
 }
 
 /** Admission reads these when it creates a Pod. */

@@ -12,7 +12,15 @@ import { staleCaveats } from '../caveats/gapCaveats'
 import { latestRowOf } from './exportTarget'
 import { versionBeforeLease } from './permanentVersion'
 import { hasValueOf, plainConflictOf } from './plainConflict'
-import { maxKeys, type RollbackWrite, requireWithinLimits, skipReason, writeOf } from './plainRollback'
+import {
+  applicationStateReason,
+  leasedReason,
+  maxKeys,
+  type RollbackWrite,
+  requireWithinLimits,
+  skipReason,
+  writeOf,
+} from './plainRollback'
 import type { Plan } from './plan'
 import { noteLines } from './txnFile'
 import { txnPlan } from './txnPlan'
@@ -95,6 +103,11 @@ export async function undoTransaction(
     ),
   ]
   const unchanged = steps.length - undone.length - leftOut.length
+  // Half an undo could delete the only copy of a key that was moved. A client's own keys never belong to an undo.
+  if (missing > 0 || leftOut.some(({ reason }) => ![leasedReason, applicationStateReason].includes(reason))) {
+    const text = 'The transaction cannot be undone as a whole, so there is no command. Undo its keys one by one.'
+    return { notes: [], advice: [...advice, ...adviceOf('manual', text)] }
+  }
   if (undone.length === 0)
     return { notes: noteLines(plan, heading), advice, unchanged: leftOut.length === 0 ? unchanged : 0 }
   const found = await txnPlan(scope, cluster, plan, heading, `undo-r${revision}`)

@@ -3,8 +3,9 @@ import { helmReleaseOf } from '../../format/helmRelease'
 import { operationName } from '../../format/operationName'
 import { syncedParts } from '../../format/operationText'
 import { changeIdOf } from '../../history/changes/changeWithId'
+import { operationAround } from '../../history/changes/operationAround'
 import { syncOf } from '../operations/operationHeading'
-import { outcomeOf } from '../operations/outcomeOf'
+import { outcomeOf, rolloutOutcome } from '../operations/outcomeOf'
 import { leadFirst, workloadOf } from '../operations/rolloutsOf'
 import { objectsTitle, summaryOf, wordsOf, writerOf } from './changeTexts'
 import { type Happening, rangeAround, type Source } from './happening'
@@ -13,6 +14,13 @@ import { idOfChange, startOf, type Work } from './readWork'
 /** A run of Helm or a sync has a name, and its writes certainly belong together. */
 export const isNamed = ({ changes: [newest] }: Work): boolean =>
   ['helm', 'sync'].includes(newest?.grouping?.operation?.tool ?? '')
+
+/** The summary has only some writes of a run or a sync, and Helm's verdict can be in another. */
+export async function wholeOutcome({ scope, cluster }: Source, work: Work) {
+  const [newest] = work.changes
+  if (newest === undefined || !isNamed(work)) return null
+  return outcomeOf(scope, cluster, (await operationAround(scope, cluster, newest.row)).writes, work.rollouts)
+}
 
 export function deployTitle(source: Source, deploy: Work): string {
   if (isNamed(deploy)) return wordsOf(source, operationName(deploy.changes))
@@ -37,7 +45,7 @@ export function deployEvent(source: Source, deploy: Work): Happening | [] {
     severity: 'info',
     isOpen: false,
     title: deployTitle(source, deploy),
-    outcome: outcomeOf(changes, rollouts, scope.nowMs).text,
+    outcome: rolloutOutcome(rollouts, scope.nowMs)?.text ?? '',
     href:
       change !== undefined && (deploy.kind === 'operation' || isNamed(deploy))
         ? operationHref(cluster.name, changeIdOf(change.row))
@@ -59,7 +67,12 @@ export function deployEvent(source: Source, deploy: Work): Happening | [] {
             2,
           )}`,
       ]
-      return { detail: parts.filter(Boolean).join('. '), author: change ? writerOf(source, change) : null }
+      const outcome = await wholeOutcome(source, deploy)
+      return {
+        ...(outcome && { outcome: outcome.text }),
+        detail: parts.filter(Boolean).join('. '),
+        author: change ? writerOf(source, change) : null,
+      }
     },
   }
 }

@@ -5,8 +5,8 @@ import { plural } from '../../format/units'
 import { changeIdOf } from '../../history/changes/changeWithId'
 import type { GroupedChange } from '../../history/changes/groupedChanges'
 import type { ChangeRow } from '../../store/store'
-import { outcomeOf } from '../operations/outcomeOf'
 import { objectsTitle, summaryOf, wordsOf, writerOf } from './changeTexts'
+import { wholeOutcome } from './deployEvents'
 import { type Happening, rangeAround, rangeParam, type Source } from './happening'
 import type { LongSeries } from './readEdits'
 import type { Work } from './readWork'
@@ -30,7 +30,6 @@ export function editEvent(source: Source, work: Work, byPeople: ReadonlySet<Grou
   // The name of a command says less than its objects.
   const hasName = tool !== undefined && tool !== 'command'
   const verb = rows.every(({ op }) => op === lead.op) ? verbs[lead.op] : verbs.update
-  const outcome = tool === 'helm' ? outcomeOf(changes, [], scope.nowMs) : null
   const id = changeIdOf(lead.row)
   return {
     kind: 'edit',
@@ -41,7 +40,7 @@ export function editEvent(source: Source, work: Work, byPeople: ReadonlySet<Grou
     isOpen: false,
     count: rows.length,
     title: hasName ? wordsOf(source, operationName(changes)) : `${verb} ${objectsTitle(rows)}`,
-    outcome: outcome === null || outcome.state === 'applied' ? '' : outcome.text,
+    outcome: '',
     href: isOperation
       ? operationHref(cluster.name, id)
       : screenHref(cluster.name, 'history', { ...rangeAround(fromMs, toMs, scope.nowMs), people: '1', at: id }),
@@ -49,7 +48,12 @@ export function editEvent(source: Source, work: Work, byPeople: ReadonlySet<Grou
     async describe() {
       const summary = `${hasName ? `${objectsTitle([lead.row])}: ` : ''}${await summaryOf(source, lead.row)}`
       const detail = rows.length === 1 ? summary : `${plural(rows.length, 'change')}, such as: ${summary}`
-      return { detail, author: writerOf(source, lead) }
+      const outcome = await wholeOutcome(source, work)
+      return {
+        detail,
+        author: writerOf(source, lead),
+        ...(outcome && outcome.state !== 'applied' && { outcome: outcome.text }),
+      }
     },
   }
 }

@@ -42,7 +42,12 @@ export interface Happening {
   /** Set if its alerts follow its state, and do not decide it. */
   readonly leadsAlerts?: boolean
   readonly alerts?: SummaryEvent['alerts']
-  readonly describe: () => Promise<{ readonly detail: string; readonly author?: string | null }>
+  /** It can give a better outcome, which takes further reads. */
+  readonly describe: () => Promise<{
+    readonly detail: string
+    readonly author?: string | null
+    readonly outcome?: string
+  }>
 }
 
 export const maxSpans = 10

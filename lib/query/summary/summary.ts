@@ -116,8 +116,8 @@ function sharedRows(events: readonly Happening[]): Row[] {
 
 async function itemOf(row: Row): Promise<SummaryEvent> {
   const [lead] = row
-  const { kind, severity, fromMs, toMs, title, outcome, href, alerts = [] } = lead
-  const { detail, author = null } = await lead.describe()
+  const { kind, severity, fromMs, toMs, title, href, alerts = [] } = lead
+  const { detail, author = null, outcome = lead.outcome } = await lead.describe()
   return {
     kind,
     state: stateOf(lead),

@@ -91,11 +91,12 @@ it('undoes nothing if one key was changed again, before or after the preview', a
   expect(await stateOf('/a/')).toEqual({ '/a/1': 'old', '/a/2': 'newer' })
 })
 
-it('names the keys that it cannot restore, and restores a deleted prefix beyond the limits of etcd', async () => {
+it('gives no command if a key cannot be restored, and restores a deleted prefix beyond the limits of etcd', async () => {
   await transact({ '/b/url': 'postgres://app:first-canary@db/app', '/b/mode': 'a' })
   const undo = await transact({ '/b/url': 'postgres://app:second-canary@db/app', '/b/mode': 'b' })
   const partial = await ask('rollback', { key: '/b/mode', undo })
   expect(partial.advice).toContainEqual({ kind: 'manual', text: expect.stringMatching(/leaves out 1 key.*\/b\/url/) })
+  expect(partial.commands).toEqual([])
   expect(JSON.stringify(partial)).not.toContain('canary')
 
   await Promise.all(Array.from({ length: 300 }, (_, at) => client.put(`/c/${at}`).value(`${at}`).exec()))
