@@ -24,8 +24,7 @@ export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Sev
 }
 
 /**
- * Returns the alerts that every count of firing alerts includes. The alerts of a rule about changes are events, so
- * together they count as one.
+ * Returns the alerts that a count of firing alerts includes. Those of a rule about changes together count as one.
  */
 export function countedAlerts(firing: readonly Alert[]): Alert[] {
   return countedGroups(firing).flatMap((group) => group.slice(0, 1))

@@ -61,6 +61,17 @@ export const alert = z.object({
     .int()
     .optional()
     .describe('With `perRule`, the number of newer alerts of the same rule, severity and silence that are not listed.'),
+  operation: z
+    .object({
+      changeId: z.string().describe('The ID of one of its changes.'),
+      title: z.string(),
+      authors: z.array(z.string()),
+      changes: z.number().int().describe('How many of its changes the alerts that match the query have reported.'),
+      isPartial: z.boolean().describe('True if other pages can have more of them.'),
+      widensAccess: z.boolean(),
+    })
+    .optional()
+    .describe('With `perOperation`, set if this notice also stands for the earlier ones of the same operation.'),
   leaderChangeTerm: int64.nullable().describe('For leadership alerts, the Raft term of the related leader change.'),
 })
 export type Alert = z.infer<typeof alert>
@@ -71,6 +82,14 @@ export const alertsQuery = z.object({
   rule: z.string().max(120).optional(),
   severity: severity.optional(),
   silenced: z.enum(['true', 'false']).optional(),
+  notices: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('Lists only the notices, which report changes instead of a condition, or only the other alerts.'),
+  perOperation: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('Lists only the newest of the notices that one rule has about one operation. A page can then be short.'),
   from: instantParam.optional().describe('With `from` or `to`, lists only the alerts that fired in that range.'),
   to: instantParam.optional(),
   perRule: z.coerce
@@ -93,6 +112,7 @@ export const alertCountsResponse = z.object({
       rule: z.string(),
       severity,
       count: z.number().int().describe('The firing alerts of a rule about single changes count as one.'),
+      isNotice: z.literal(true).optional().describe('Set if the alerts report changes instead of a condition.'),
     }),
   ),
 })

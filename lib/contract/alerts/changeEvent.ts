@@ -3,6 +3,14 @@ import type { AlertRuleInput } from './alertRule'
 /** Tests whether an alert announces a change instead of a condition. It ends only because its rule's window has passed. */
 export const isChangeEvent = ({ change }: { readonly change?: object | undefined }): boolean => change !== undefined
 
+/** Whether an alert reports grants among etcd's own users and roles. They have no revision, and so no record of a change. */
+export const isEtcdGrant = ({ labels }: { readonly labels: Readonly<Record<string, string>> }): boolean =>
+  labels.auth_change !== undefined
+
+/** A notice says that something was changed, and not that something is wrong. Its severity only selects its channels. */
+export const isNotice = (alert: Parameters<typeof isChangeEvent>[0] & Parameters<typeof isEtcdGrant>[0]): boolean =>
+  isChangeEvent(alert) || isEtcdGrant(alert)
+
 /** A user's rule with the same measure keeps one alert per object, because its labels must not change. */
 const builtInEventRules = ['ConfigurationChanged', 'RBACWidened', 'WriteOutsideApiserver']
 

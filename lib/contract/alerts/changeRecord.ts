@@ -9,6 +9,8 @@ export const changeRecord = z.object({
   atMs: z.number(),
   atSource: z.string(),
   author: z.string(),
+  /** Set for a grant: a change that `RBACWidened` would report, whichever rule has found it. */
+  widensAccess: z.literal(true).optional(),
   /** The labels that an alert of its own would have. They are set beyond the limit of series, or for an unknown author. */
   labels: z.record(z.string(), z.string()).optional(),
 })

@@ -158,6 +158,8 @@ export interface AlertFilter {
   readonly rule?: string
   readonly severity?: Severity
   readonly ids?: readonly string[]
+  /** Matches only the alerts for which `isNotice` returns this. */
+  readonly isNotice?: boolean
   /** Matches the alerts that were active at some time in this span. */
   readonly during?: { readonly fromMs: number; readonly toMs: number }
 }

@@ -76,7 +76,7 @@ const inPhase = (phase: string) => int(`count(CASE WHEN phase = '${phase}' THEN 
 
 function filterOf(
   { dialect }: Statements,
-  { within, phases, clusterId, rule, severity, ids, during }: AlertFilter,
+  { within, phases, clusterId, rule, severity, ids, during, isNotice }: AlertFilter,
 ): { where: string[]; values: unknown[] } {
   const where: string[] = []
   const values: unknown[] = []
@@ -98,6 +98,11 @@ function filterOf(
   if (during !== undefined) {
     where.push('alert.active_ms <= ? AND (alert.ends_ms IS NULL OR alert.ends_ms >= ?)')
     values.push(during.toMs, during.fromMs)
+  }
+  if (isNotice !== undefined) {
+    // The JSON is searched as text, because PostgreSQL cannot parse one that has the NUL of a key.
+    where.push(`${isNotice ? '' : 'NOT '}(alert.state LIKE ? OR alert.labels LIKE ? ESCAPE '!')`)
+    values.push('%"recent":[{%', '%"auth!_change":"%')
   }
   return { where, values }
 }
