@@ -5,11 +5,13 @@ import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { dayMs, minuteMs } from '../../core/time/lengths'
 import { Pauses } from '../../core/time/pauses'
 import { commitMark, feedCursor, hasReached, startFeed } from '../../history/changes/feed/feedCursor'
-import { type FedChange, type FeedScope, readFeed } from '../../history/changes/feed/readFeed'
+import { type FeedScope, readFeed } from '../../history/changes/feed/readFeed'
 import { awaitsAuthors } from '../../history/changes/feed/undecided'
 import { snapshotOf } from '../../history/common/recordedSnapshot'
 import type { AlertWriter, ChangeRow, ClusterRef, CommitMark, RuleFeed, StoreReader } from '../../store'
 import { type ChangeSource, eventSourceOf } from '../evaluation/changeSource'
+import type { AnnouncedChange } from '../evaluation/eventSeries'
+import { isWidening } from '../evaluation/rbacChanges'
 import { skipperOf } from '../evaluation/tallyFeeds'
 import type { ChangeCounters } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
@@ -36,7 +38,7 @@ const bookmarks = z.record(z.string(), feedDocument.extend({ isContinued: z.bool
 
 export interface FedRule {
   readonly source: Source
-  readonly changes: readonly FedChange[]
+  readonly changes: readonly AnnouncedChange[]
 }
 
 export interface EventCycle {
@@ -190,13 +192,20 @@ function isBookmarkOf(key: string, { measure }: EffectiveRule['rule'], windowMs:
 const startsOf = (documents: ReadonlyMap<string, FeedDocument>) =>
   JSON.stringify([...documents].map(([id, { cursor, ...start }]) => [id, start]))
 
-async function follow(scope: FeedScope, { accepts, waitsFrom, ...selection }: Source, document: FeedDocument) {
+async function follow(
+  scope: FeedScope,
+  { accepts, waitsFrom, onlyGrants, ...selection }: Source,
+  document: FeedDocument,
+) {
   const isWanted = (change: ChangeRow) => isNew(scope, document, change) && (accepts?.(change) ?? true)
-  const changes: FedChange[] = []
+  const changes: AnnouncedChange[] = []
   let { cursor, caughtUp } = document
   for (let pages = 0; pages === 0 || (cursor.page !== undefined && pages < maxPagesPerCycle); pages++) {
     const page = await readFeed(scope, { ...selection, accepts: isWanted, waitsFrom: waitsFrom && 'commit' }, cursor)
-    changes.push(...page.changes)
+    for (const change of page.changes) {
+      const isGrant = onlyGrants ?? (await isWidening(scope.reader, scope.cluster, change))
+      changes.push(isGrant ? { ...change, widensAccess: true } : change)
+    }
     cursor = page.cursor
   }
   const status = snapshotOf(scope.cluster, scope.nowMs)

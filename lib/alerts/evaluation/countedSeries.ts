@@ -2,14 +2,14 @@ import type { FedChange } from '../../history/changes/feed/readFeed'
 import { detailsOf } from './changeLabels'
 import { seriesOf, type TallyOptions } from './changeTally'
 import { seriesLimit } from './evaluate'
-import { type AnnouncedSeries, otherAuthors, RecordedChanges } from './eventSeries'
+import { type AnnouncedChange, type AnnouncedSeries, otherAuthors, RecordedChanges } from './eventSeries'
 import { type Details, type Labels, labelsKey, type Measured } from './measured'
 import type { RuleState } from './ruleState'
 
 /** An alert keeps its counts in this many parts of its window, so a flood takes no more space than a trickle. */
 const windowParts = 100
 
-/** The last series are kept for authors who have only a few, so that a flood cannot displace someone else's edit. */
+/** The last series are kept for grants and for authors who have only a few, so that a flood cannot displace someone else's edit. */
 const maxSeriesInFlood = seriesLimit - 100
 const fewSeries = 10
 /** The very last ones count what is left out, by author. */
@@ -19,7 +19,7 @@ const maxOwnSeries = seriesLimit - 20
 export function countedSeries(
   options: TallyOptions,
   previous: RuleState | null,
-  changes: readonly FedChange[],
+  changes: readonly AnnouncedChange[],
   nowMs: number,
 ): AnnouncedSeries {
   const { windowMs } = options
@@ -34,8 +34,8 @@ export function countedSeries(
     seriesByAuthor.set(author, (seriesByAuthor.get(author) ?? 0) + 1)
   for (const { details } of series.values()) noteSeries(details)
 
-  function withinLimit(labels: Labels, author: string): Labels {
-    const limit = (seriesByAuthor.get(author) ?? 0) < fewSeries ? maxOwnSeries : maxSeriesInFlood
+  function withinLimit(labels: Labels, author: string, isGrant = false): Labels {
+    const limit = isGrant || (seriesByAuthor.get(author) ?? 0) < fewSeries ? maxOwnSeries : maxSeriesInFlood
     if (series.size < limit || series.has(labelsKey(labels))) return labels
     const ofAuthor = { author, omitted: 'true' }
     const hasRoom = series.size < seriesLimit - 1 || series.has(labelsKey(ofAuthor))
@@ -47,7 +47,7 @@ export function countedSeries(
   for (const change of changes) {
     const details = detailsOf(change)
     const own = seriesOf(options, change, details)
-    const labels = withinLimit(own, details.author ?? '')
+    const labels = withinLimit(own, details.author ?? '', change.widensAccess)
     const known = series.get(labelsKey(labels))
     if (isAtOrBefore(change, known?.changes?.talliedThrough)) continue
     if (known === undefined) noteSeries(details)

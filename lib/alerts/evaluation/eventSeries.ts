@@ -7,10 +7,12 @@ import type { RuleState } from './ruleState'
 
 /** The limit is per author, field manager and resource, so that a flood of writes cannot displace the edit of someone else. */
 export const maxOpenPerAuthor = 1_000
-/** A flood from many authors ends at this many times that limit. */
+/** A flood from many authors ends at this many times that limit. Grants get one more, so that it cannot displace them. */
 const maxFloods = 5
 /** The `author` label of the last overflow, which takes the changes of everyone. */
 export const otherAuthors = 'other authors'
+
+export type AnnouncedChange = FedChange & Pick<ChangeRecord, 'widensAccess'>
 
 export interface AnnouncedSeries {
   readonly series: Measured[]
@@ -20,12 +22,17 @@ export interface AnnouncedSeries {
 
 const sourceOf = ({ author, manager, resource }: Details = {}) => JSON.stringify([author, manager, resource])
 
-const recordOf = ({ atMs, atSource }: FedChange, { changeId = '', author = '' }: Details, number: number) => ({
+const recordOf = (
+  { atMs, atSource, widensAccess }: AnnouncedChange,
+  { changeId = '', author = '' }: Details,
+  number: number,
+) => ({
   id: changeId,
   number,
   atMs,
   atSource,
   author,
+  ...(widensAccess && { widensAccess }),
 })
 
 /** Collects the records of one evaluation. */
@@ -33,7 +40,7 @@ export class RecordedChanges {
   readonly bySeries = new Map<string, ChangeRecord[]>()
 
   /** Returns the series' recent changes with the new one. `own` differs from `labels` if the series is an overflow. */
-  add(labels: Labels, recent: readonly ChangeRecord[], change: FedChange, details: Details, own: Labels) {
+  add(labels: Labels, recent: readonly ChangeRecord[], change: AnnouncedChange, details: Details, own: Labels) {
     const number = (recent.at(-1)?.number ?? 0) + 1
     const record = { ...recordOf(change, details, number), ...(own !== labels && { labels: own }) }
     const records = this.bySeries.get(labelsKey(labels)) ?? []
@@ -50,7 +57,7 @@ export class RecordedChanges {
 export function eventSeries(
   { groupOf, windowMs }: TallyOptions,
   previous: RuleState | null,
-  changes: readonly FedChange[],
+  changes: readonly AnnouncedChange[],
   nowMs: number,
   limit = maxOpenPerAuthor,
 ): AnnouncedSeries {
@@ -79,7 +86,7 @@ export function eventSeries(
     // The keys of one transaction have the same revision.
     const labels = taken.has(labelsKey(own)) ? { ...own, change: changeId } : own
     let next: Measured = { labels, details, value: 1, changes: { recent: [recordOf(change, details, 1)] } }
-    const isFull = series.size >= maxFloods * limit
+    const isFull = series.size >= (maxFloods + (change.widensAccess ? 1 : 0)) * limit
     if (isFull || (open.get(source) ?? 0) >= limit) {
       const common =
         isFull && !overflows.has(source) ? { author: otherAuthors } : { author, manager, ...(resource && { resource }) }

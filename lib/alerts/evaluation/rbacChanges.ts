@@ -62,6 +62,7 @@ function throwToRetry(reader: StoreReader, cluster: ClusterRef, change: ChangeRo
 }
 
 export async function isWidening(reader: StoreReader, cluster: ClusterRef, change: ChangeRow): Promise<boolean> {
+  if (!rbacResources.some((resource) => resource === change.resource)) return false
   // RBAC has no rules that deny.
   if (change.op === 'delete' || change.significance === 'none') return false
   try {

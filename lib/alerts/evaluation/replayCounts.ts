@@ -17,6 +17,8 @@ export interface CountedChanges extends Subscription {
   readonly mayMatch: (change: ChangeKind) => boolean
   /** Set if the database can count the changes by these labels. */
   readonly countedBy?: readonly CountedField[] | undefined
+  /** Set if `accepts` has found that each change widens access. */
+  readonly onlyGrants?: true
 }
 
 export interface ReplayedCount {

@@ -26,7 +26,7 @@ const member = z.object({
     .object({
       /** The number of the last change that was judged. */
       through: z.number(),
-      /** The last ones, oldest first. */
+      /** The last ones and the unsent grants before them, oldest first. */
       recent: z.array(changeRecord),
       total: z.number(),
       /** How many of the newest have not been sent. It can exceed the length of `recent`. */

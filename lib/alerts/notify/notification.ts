@@ -39,6 +39,10 @@ const changeFields = {
   change: changeRecord.optional(),
   /** Set if the text stands for several changes that it does not describe, to their number. */
   changeCount: z.number().optional(),
+  /** The operation that the change belongs to, such as a Helm upgrade. */
+  operation: z
+    .object({ id: z.string(), title: z.string(), rank: z.number().optional(), lead: z.string().optional() })
+    .optional(),
 }
 
 export const notifiedAlert = z.object({
@@ -76,10 +80,6 @@ export const notifiedAlert = z.object({
   /** When the incident or the elections began and ended. An alert fires and resolves later than that. */
   event: z.object({ fromMs: z.number(), toMs: z.number().nullable() }).optional(),
   brief: brief.optional(),
-  /** The operation that a change belongs to, such as a Helm upgrade. */
-  operation: z
-    .object({ id: z.string(), title: z.string(), rank: z.number().optional(), lead: z.string().optional() })
-    .optional(),
   ...changeFields,
   /** For a burst, the time of `changeId`. */
   lastChangeMs: z.number().optional(),

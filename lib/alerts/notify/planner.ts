@@ -8,7 +8,7 @@ import { withEndReason } from '../rules/endReasons'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import { allowancesAt } from './events/allowance'
 import { labelsOfChange, unsentChangesOf, withChanges, withoutChanges } from './events/memberChanges'
-import { eventRuleOf, planEvents } from './events/planEvents'
+import { type EventPlan, eventRuleOf, planEvents } from './events/planEvents'
 import { withoutSilenced } from './events/withoutSilenced'
 import { firingAlerts } from './firingAlerts'
 import type { GroupDocument, GroupMember, Mute } from './groupDocument'
@@ -378,16 +378,11 @@ export class Planner {
         full: outbox.notifications >= outboxLimit,
       }
       const eventRule = eventRuleOf(document, rules)
-      const allowance =
-        eventRule === undefined ? null : await allowances.of(channel.id, eventRule, rules.groupIntervalMs)
-      const { group, dueMs, message } = allowance
-        ? planEvents(document, rules, {
-            ...context,
-            isBehind,
-            availableMs: allowance.availableMs,
-          })
+      const own = eventRule === undefined ? null : await allowances.of(channel.id, eventRule, rules.groupIntervalMs)
+      const { group, dueMs, message, spends }: EventPlan = own
+        ? planEvents(document, rules, { ...context, isBehind, allowances: own })
         : planGroup(document, rules, context)
-      if (message?.reason === 'firing') allowance?.spend()
+      if (spends) own?.[spends].spend()
       plans.set(one, group)
       const whole = { timeZone: channel.timeZone, alerts: message?.alerts ?? [] }
       const alerts = await Promise.all(whole.alerts.map((alert) => withContext(alert, message?.reason, whole)))

@@ -33,6 +33,7 @@ export const rbacWidened: ChangeCountState = {
     filter: { resources: Object.keys(kinds), routine: undefined },
     mayMatch: ({ resource }) => Object.hasOwn(kinds, resource ?? ''),
     accepts: (change) => isWidening(reader, cluster, change),
+    onlyGrants: true,
     explain: (change) => explainWidening(reader, cluster, change),
     waitsFrom: 'change',
     groupOf: ({ resource, namespace, name }) => ({

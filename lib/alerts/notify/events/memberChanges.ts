@@ -1,9 +1,10 @@
-import { type ChangeRecord, changeAnnotations, isChangeEvent, maxRecentChanges } from '../../../contract'
+import { type ChangeRecord, changeAnnotations, isChangeEvent, isEtcdGrant, maxRecentChanges } from '../../../contract'
 import { plural } from '../../../format/units'
 import { overflowSummary } from '../../rules/defaultSummary'
 import type { GroupMember } from '../groupDocument'
 import { countsChanges } from '../message/entries'
 import { type NotifiedAlert, withSummary } from '../notification'
+import type { Allowances } from './allowance'
 
 /** Keeps track of the changes of one alert that are meant for one channel. */
 
@@ -43,16 +44,37 @@ export function withChanges(
   // A channel that comes after all of them would not know which were silenced.
   const isCounted = wanted.length > 0 && !countsChanges(member.alert) && !(isLast && member.changes === undefined)
   const added = wanted.length + (isCounted ? skipped : 0)
+  const unsent = known.unsent + added
   const changes = {
     through: fresh.at(-1)?.number ?? known.through,
-    recent: [...known.recent, ...wanted].slice(-maxRecentChanges),
+    recent: keptOf([...known.recent, ...wanted], unsent),
     total: known.total + added,
-    unsent: known.unsent + added,
+    unsent,
   }
   return { ...member, changes }
 }
 
-export const unsentCountOf = ({ changes }: GroupMember) => changes?.unsent ?? 0
+/** Keeps the last changes, and as many of the unsent grants before them, so that edits cannot push a grant out. */
+function keptOf(changes: readonly ChangeRecord[], unsent: number): ChangeRecord[] {
+  const earlier = unsent > maxRecentChanges ? changes.slice(-unsent, -maxRecentChanges) : []
+  const grants = earlier.filter(({ widensAccess }) => widensAccess)
+  return [...grants.slice(0, maxRecentChanges), ...changes.slice(-maxRecentChanges)]
+}
+
+/** The alert about etcd's users and roles has no records, and stands for one change. */
+export const unsentCountOf = ({ changes, alert, told }: GroupMember) =>
+  changes?.unsent ?? (isEtcdGrant(alert) && !told ? 1 : 0)
+
+/** Returns what is unsent of a member, by the allowance that it needs. Each is given by the time when it was found. */
+export function unsentTimesOf(member: GroupMember): Allowances<number[]> {
+  const { alert } = member
+  const changes = unsentChangesOf(member)
+  const foundMs = ({ number, atMs }: ChangeRecord) => Math.max(alert.startsMs, number > 1 ? atMs : 0)
+  const grants = changes.filter(({ widensAccess }) => widensAccess).map(foundMs)
+  const edits = changes.filter(({ widensAccess }) => !widensAccess).map(foundMs)
+  if (changes.length === 0) (isEtcdGrant(alert) ? grants : edits).push(alert.startsMs)
+  return { grants, edits }
+}
 
 /** The newest of the unsent changes, oldest first. */
 export const unsentChangesOf = ({ changes }: GroupMember) =>
@@ -81,7 +103,10 @@ export function asSeen({ alert, changes }: GroupMember, count = changes?.total ?
   if (alert.change.number === 1 && change.number === 1) return alert
   const isOverflow = countsChanges(alert)
   const isDescribed = isOverflow || change.id === alert.change.id
-  const annotations = { ...(isDescribed && alert.annotations), ...changeAnnotations(changes.recent, true) }
+  const annotations = {
+    ...(isDescribed && alert.annotations),
+    ...changeAnnotations(changes.recent.slice(-maxRecentChanges), true),
+  }
   const seen = { ...alert, annotations, change, changeId: change.id }
   if (isOverflow)
     return withSummary({ ...seen, changeCount: count }, [
@@ -126,7 +151,7 @@ export function asNew(member: GroupMember): NotifiedAlert {
   )
   const omitted = count - 1 - earlier.length
   if (omitted > 0) {
-    const oldest = { ...(earlier[0] ?? alert.change), author: 'authors that History names' }
+    const oldest = { ...(earlier[0] ?? alert.change), author: 'authors that History names', widensAccess: undefined }
     const summary = `${plural(omitted, 'earlier change')}, which only History lists`
     earlierChanges.push({ ...entryOf(oldest, summary, { omitted: String(omitted) }), changeCount: omitted })
   }

@@ -1,9 +1,10 @@
-import { isChangeEvent } from '../../../contract'
+import { isNotice } from '../../../contract'
 import type { GroupDocument, GroupMember, GroupRules } from '../groupDocument'
 import { isNewlyAcknowledged } from '../nextMessage'
 import type { NotificationReason } from '../notification'
 import { clampTimes, type GroupContext, type GroupPlan, planWait, sortOut } from '../planGroup'
-import { asNew, asSeen, unsentCountOf, withChangesSent } from './memberChanges'
+import type { Allowances } from './allowance'
+import { asNew, asSeen, unsentCountOf, unsentTimesOf, withChangesSent } from './memberChanges'
 
 /**
  * Plans a group whose alerts report changes. A change is sent once, and is never repeated. Its resolution only closes
@@ -16,17 +17,22 @@ const quietMs = 7_000
 const maxGatherMs = 20_000
 
 export interface EventContext extends GroupContext {
-  /** When the rule's allowance has a message left. */
-  readonly availableMs: number
+  /** When each allowance of the rule has a message left. */
+  readonly allowances: Allowances<{ readonly availableMs: number }>
   /** True if more transitions are waiting. They may belong to the same backlog. */
   readonly isBehind: boolean
 }
 
+export interface EventPlan extends GroupPlan {
+  /** The allowance that the message uses. */
+  readonly spends?: keyof Allowances<unknown>
+}
+
 /** Returns the rule if `planEvents` plans the group. Alertmanager has no events, and needs every alert refreshed. */
 export const eventRuleOf = ({ members }: GroupDocument, { keepAlive }: GroupRules): string | undefined =>
-  keepAlive ? undefined : members.find(({ alert }) => isChangeEvent(alert))?.alert.rule
+  !keepAlive && members.every(({ alert }) => isNotice(alert)) ? members[0]?.alert.rule : undefined
 
-export function planEvents(stored: GroupDocument, rules: GroupRules, context: EventContext): GroupPlan {
+export function planEvents(stored: GroupDocument, rules: GroupRules, context: EventContext): EventPlan {
   const { nowMs, waiting, full, isBehind } = context
   if (isBehind) return { group: stored, dueMs: nowMs, message: null }
   const { members, muted } = sortOut(stored, rules.sendResolved && rules.tracksAlerts, context)
@@ -34,7 +40,8 @@ export function planEvents(stored: GroupDocument, rules: GroupRules, context: Ev
   const unsent = new Set(unmuted.filter(unsentCountOf))
   const newsSinceMs = unsent.size === 0 ? null : (stored.newsSinceMs ?? nowMs)
   const clamped = clampTimes({ ...stored, members, newsSinceMs }, nowMs)
-  const flushMs = sendTime(clamped, [...unsent], rules, context)
+  const dueMs = sendTimes(clamped, [...unsent], rules, context)
+  const flushMs = unsent.size === 0 ? null : Math.min(dueMs.grants, dueMs.edits)
   const group = { ...clamped, flushMs }
   const ended = new Set(unmuted.filter((one) => !one.alert.firing && !unsent.has(one)))
   const left = members.filter((one) => !ended.has(one))
@@ -58,7 +65,9 @@ export function planEvents(stored: GroupDocument, rules: GroupRules, context: Ev
 
   if (flushMs !== null && flushMs <= nowMs && !full) {
     const next = left.map((one) => (unsent.has(one) ? marked(one, 'firing') : one))
-    return send('firing', next, [...[...unsent].map(asNew), ...resolutions()])
+    // A message has all unsent changes, whichever allowance it uses.
+    const plan = send('firing', next, [...[...unsent].map(asNew), ...resolutions()])
+    return { ...plan, spends: dueMs.grants <= nowMs ? 'grants' : 'edits' }
   }
   const isAcknowledged = rules.isPager && isNewlyAcknowledged(unmuted)
   // Only a change may overtake a message in the outbox.
@@ -74,18 +83,20 @@ export function planEvents(stored: GroupDocument, rules: GroupRules, context: Ev
   return planWait(group, unsent.size > 0 ? [flushMs] : [isAcknowledged ? nowMs : null, resolveMs], muted, rules, nowMs)
 }
 
-function sendTime(
+/** Grants and edits each have their own time, so neither delays the other. It is infinite if there are none. */
+function sendTimes(
   { newsSinceMs }: GroupDocument,
   unsent: readonly GroupMember[],
   rules: GroupRules,
-  context: EventContext,
-) {
-  if (newsSinceMs === null) return null
-  const foundMs = ({ alert, changes }: GroupMember) => {
-    const newest = changes?.recent.at(-1)
-    return Math.max(alert.startsMs, newest !== undefined && newest.number > 1 ? newest.atMs : 0)
+  { allowances }: EventContext,
+): Allowances<number> {
+  const times = unsent.map(unsentTimesOf)
+  function timeOf(kind: keyof Allowances<unknown>): number {
+    const found = times.flatMap((one) => one[kind])
+    if (newsSinceMs === null || found.length === 0) return Number.POSITIVE_INFINITY
+    const newestMs = found.reduce((a, b) => Math.max(a, b))
+    const gatheredMs = Math.min(newestMs + quietMs, newsSinceMs + maxGatherMs)
+    return Math.max(gatheredMs, newsSinceMs + rules.groupWaitMs, allowances[kind].availableMs)
   }
-  const newestMs = unsent.reduce((ms, one) => Math.max(ms, foundMs(one)), 0)
-  const gatheredMs = Math.min(newestMs + quietMs, newsSinceMs + maxGatherMs)
-  return Math.max(gatheredMs, newsSinceMs + rules.groupWaitMs, context.availableMs)
+  return { grants: timeOf('grants'), edits: timeOf('edits') }
 }

@@ -2,7 +2,7 @@ import { alertsHref, isChangeEvent, screenHref } from '../../../contract'
 import { externalHref } from '../../../core/basePath'
 import { plural } from '../../../format/units'
 import { isoOf, type NotifiedAlert } from '../notification'
-import { authorOf, changeMsOf, countOf, countsChanges } from './entries'
+import { authorsOf, changeMsOf, countOf, countsChanges } from './entries'
 import { oneLine } from './entryText'
 import type { Line } from './lines'
 
@@ -17,7 +17,7 @@ export function omissionLines(
 ): Line[] {
   const [first] = omitted
   if (first === undefined) return []
-  const authors = [...new Set(omitted.flatMap((alert) => authorOf(alert) ?? []))]
+  const authors = authorsOf(omitted)
   const names = authors.slice(0, maxAuthors).map(oneLine)
   if (names.length < authors.length) names.push(`${plural(authors.length - names.length, 'author')} not named here`)
   const { cluster, firing, changeId, isStored } = first

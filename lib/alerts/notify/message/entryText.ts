@@ -1,6 +1,8 @@
 import type { channelPlaceholders } from '../../../contract'
-import { isChangeEvent } from '../../../contract'
+import { isChangeEvent, isNotice, operationHref } from '../../../contract'
+import { externalHref } from '../../../core/basePath'
 import { escapeBidi } from '../../../core/text/escapeBidi'
+import { listText } from '../../../core/text/listText'
 import { likelyCauseLabel } from '../../../format/incident'
 import { runbookOf } from '../../builtin'
 import { fillTemplate, valueText } from '../../rules/template'
@@ -14,7 +16,7 @@ import {
   stepsUrlOf,
 } from '../channels/decryptedChannel'
 import { closureLine, closureOf, correctionOf, heldLine, isoOf, type NotifiedAlert } from '../notification'
-import { authorOf, changeMsOf, type Entry, objectOf } from './entries'
+import { authorsOf, changeMsOf, type Entry, isGrant, objectOf } from './entries'
 import type { Line, Link } from './lines'
 import { shortenProse } from './shorten'
 import { dateTimeIn, periodIn } from './zonedTime'
@@ -24,6 +26,7 @@ export interface TextContext extends Delivery {
 }
 
 const listedChanges = 5
+const listedGrants = 20
 
 /** Receivers reject half a surrogate pair as invalid Unicode. */
 export const displayable = (text: string) => escapeBidi(text).replace(/\p{Cs}/gu, '\ufffd')
@@ -47,8 +50,7 @@ export function datedSuffix(alert: NotifiedAlert, { timeZone }: DecryptedChannel
   if (closure) return ` (${closure})`
   if (alert.firing || alert.labels.incident) return ''
   // Otherwise, a resolved grant reads as a revoked one.
-  const isEvent = isChangeEvent(alert) || alert.labels.auth_change !== undefined
-  return isEvent ? ' (only the alert has expired)' : ` (alert of ${periodIn(timeZone, alert.startsMs)})`
+  return isNotice(alert) ? ' (only the alert has expired)' : ` (alert of ${periodIn(timeZone, alert.startsMs)})`
 }
 
 export const headingOf = (entry: Entry, channel: DecryptedChannel, label?: string): Line => ({
@@ -83,7 +85,7 @@ export function entryLines(
   const { acknowledged, brief } = alert
   const acknowledgement =
     acknowledged && cut(`Acknowledged by ${acknowledged.by}${acknowledged.note && `: ${acknowledged.note}`}`)
-  const links = linksOf(alert, externalUrl)
+  const links = linksOf(entry, externalUrl)
   const lines: Line[] = isChangeEvent(alert)
     ? [
         {
@@ -133,15 +135,16 @@ function changesText({ alerts }: Entry): string {
   const named = (one: NotifiedAlert) =>
     `${objectOf(one) || one.summary}${one.operation?.lead ? ` (${one.operation.lead})` : ''}`
   const objects = [...new Set(alerts.map(named))]
-  return oneLine(
-    `${objects.length > listedChanges ? 'Among them' : 'Changed'}: ${objects.slice(0, listedChanges).join(', ')}`,
-  )
+  const listed = Math.max(listedChanges, Math.min(listedGrants, alerts.filter(isGrant).length))
+  return oneLine(`${objects.length > listed ? 'Among them' : 'Changed'}: ${objects.slice(0, listed).join(', ')}`)
 }
 
 /** The page of an alert has the built-in runbook, so only a user's own runbook gets a link. */
-function linksOf(alert: NotifiedAlert, externalUrl: string): Link[] {
+function linksOf({ alert, alerts }: Entry, externalUrl: string): Link[] {
   const links = {
-    Diff: changeUrlOf(externalUrl, alert),
+    ...(alert.operation && alerts.length > 1
+      ? { Operation: externalHref(externalUrl, operationHref(alert.cluster, alert.operation.id)) }
+      : { Diff: changeUrlOf(externalUrl, alert) }),
     Details: isChangeEvent(alert) ? null : alertUrl(externalUrl, alert),
     Recovery: recoveryUrlOf(externalUrl, alert),
     Steps: stepsUrlOf(externalUrl, alert),
@@ -155,7 +158,7 @@ function timesOf({ alert, alerts }: Entry, { timeZone }: DecryptedChannel, summa
   if (isChangeEvent(alert)) {
     const times = alerts.map(changeMsOf)
     const about = alerts.some(({ change }) => change?.atSource === 'bound') ? 'About ' : ''
-    const author = authorOf(alert) ?? ''
+    const author = listText(authorsOf(alerts))
     const by = summary.includes(`: ${author} `) ? '' : `, by ${oneLine(author)}`
     return `${about}${periodIn(timeZone, Math.min(...times), Math.max(...times))}${by}`
   }
@@ -181,7 +184,7 @@ export function templateValues(entry: Entry, { channel, notification, externalUr
     startsAt: isoOf(alert.startsMs),
     endsAt: alert.endsMs === null ? '' : isoOf(alert.endsMs),
     times: timesOf(entry, channel),
-    author: authorOf(alert) ?? '',
+    author: listText(authorsOf(entry.alerts)),
     url: alertUrl(externalUrl, alert),
     runbookUrl: runbookUrlOf(externalUrl, alert) ?? '',
   }

@@ -78,7 +78,10 @@ async function renderAlerts(options: Options, cluster: ClusterRow | null, alerts
   }
   const quoteFailure = 'cannot quote the history in a notification'
   const onError = (error: unknown) => failureLog.failed(`${quoteFailure} completely`, error)
-  const changeIds = alerts.flatMap((alert) => (isChangeEvent(alert) && alert.changeId) || [])
+  const changeIds = alerts
+    .filter(isChangeEvent)
+    .flatMap((alert) => [alert, ...(alert.earlierChanges ?? [])])
+    .flatMap(({ changeId }) => changeId ?? [])
   const [render, operations] = await Promise.all([
     reading<Render>(quoteFailure)('', (row) =>
       renderQuotes({ reader, nowMs, withValues: quoteValues, isSent: true, onError }, row, alerts.flatMap(wordingsIn)),
@@ -101,12 +104,15 @@ async function renderAlerts(options: Options, cluster: ClusterRow | null, alerts
     if (!quotesHistory(queued)) return queued
     const isChange = isChangeEvent(queued)
     const explanation = queued.firing && !isChange && isAboutObject(queued) ? await explanationOf(queued) : null
-    // Each grant has its own entry, because an operation names only some of its objects.
-    const operation = queued.labels.kind === undefined ? operations?.get(queued.changeId ?? '') : undefined
+    // Each alert of `RBACWidened` has its own entry, because that of an operation cannot say who gained what.
+    const operationOf = ({ changeId = '' }: Pick<NotifiedAlert, 'changeId'>) =>
+      queued.labels.kind === undefined ? operations?.get(changeId) : undefined
+    const earlierChanges = queued.earlierChanges?.map((one) => ({ ...one, operation: operationOf(one) }))
     const alert = {
       ...(render ? rendered(queued, render) : queued),
       ...(explanation && { ...explanation, brief: { health: queued.brief?.health, ...explanation.brief } }),
-      ...(isChange && { operation }),
+      ...(isChange && { operation: operationOf(queued) }),
+      ...(earlierChanges && { earlierChanges }),
     }
     const described = { ...alert, ...((alert.earlierChanges || alert.needsDescription) && (await changesOf(alert))) }
     if (!alert.firing) return described

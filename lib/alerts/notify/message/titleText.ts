@@ -1,10 +1,11 @@
+import { isChangeEvent } from '../../../contract'
 import { listText } from '../../../core/text/listText'
 import { ruleTitle } from '../../../format/ruleTitle'
 import { plural } from '../../../format/units'
 import { fillTemplate } from '../../rules/template'
 import { isChat } from '../channels/decryptedChannel'
 import { closureOf, commonLabels, isUpdate, type NotifiedAlert } from '../notification'
-import { authorOf, countOf, countsChanges, type Entry, listedAlerts } from './entries'
+import { authorsOf, countOf, countsChanges, type Entry, isGrant, listedAlerts } from './entries'
 import { datedSuffix, oneLine, type TextContext, templateValues } from './entryText'
 import { shorten, shortenNames } from './shorten'
 
@@ -30,19 +31,24 @@ export function titleText(lead: Entry, context: TextContext, length: number): st
     const start = `[UPDATE] ${lead.alert.cluster}: `
     return line(start + (`${start}${progress}${delay}`.length <= length ? progress : shortProgress), delay)
   }
-  const { subject, others = 0 } = subjectOf(lead, listedAlerts(alerts))
+  const { subject, others = 0, bound = '' } = subjectOf(lead, listedAlerts(alerts))
   return line(
     `[${state}] ${subject}`,
-    datedSuffix(lead.alert, context.channel) + (others === 0 ? '' : ` (and ${others} more)`) + delay,
+    datedSuffix(lead.alert, context.channel) + (others === 0 ? '' : ` (and ${bound}${others} more)`) + delay,
   )
 }
 
-function subjectOf(lead: Entry, alerts: readonly NotifiedAlert[]): { subject: string; others?: number } {
+function subjectOf(
+  lead: Entry,
+  alerts: readonly NotifiedAlert[],
+): { subject: string; others?: number; bound?: string } {
   const { alert, summary } = lead
   const alike = alerts.filter(({ firing }) => firing === alert.firing)
-  const authors = alike.flatMap((one) => authorOf(one) ?? [])
-  if (authors.length === alike.length && alike.length > lead.alerts.length) {
-    const changes = `${alike.some(countsChanges) ? 'at least ' : ''}${plural(countOf(alike), 'change')} by ${listText([...new Set(authors)].sort())}`
+  if (alike.every(isChangeEvent) && alike.length > lead.alerts.length) {
+    const bound = alike.some(countsChanges) ? 'at least ' : ''
+    // A count of changes would hide that one of them is a grant.
+    if (isGrant(alert)) return { subject: summary, others: countOf(alike) - countOf(lead.alerts), bound }
+    const changes = `${bound}${plural(countOf(alike), 'change')} by ${listText(authorsOf(alike))}`
     return { subject: `${alert.cluster}: ${ruleTitle(alert.rule)}: ${changes}` }
   }
   if (summary.startsWith(`${alert.cluster}: `)) {

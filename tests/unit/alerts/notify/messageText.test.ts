@@ -24,15 +24,20 @@ describe('a message about changes', () => {
     expect(message.title).toBe('[FIRING:43] prod: Custom: 43 changes by ada and ben')
     expect(bodyText(message).split('\n')).toEqual([
       'warning: ada made 42 changes: Helm install of search, revision 1 – Among them: ConfigMap shop/s0, ConfigMap shop/s1, ConfigMap shop/s2, ConfigMap shop/s3, ConfigMap shop/s4',
-      '2026-03-01 03:20 UTC. Diff: https://scope.example/c/prod/history?at=s0',
+      '2026-03-01 03:20 UTC. Operation: https://scope.example/c/prod/history/operations/o',
       '',
       'ben changed ConfigMap shop/flags',
       '2026-03-01 03:19 UTC. Diff: https://scope.example/c/prod/history?at=flags',
     ])
   })
 
-  it('never merges two authors, and counts an operation that a template does not mention', () => {
-    const { entries } = write([{ ...edit, operation }, ...install], {
+  it('names every author of an operation, as for the deletions of Helm without an audit log', () => {
+    const run = ['helm', 'Helm', ''].map((author, at) => changeOf(`s${at}`, author, 10, { operation }))
+    expect(write(run).title).toContain(`an unknown author and helm made 3 changes: ${operation.title}`)
+  })
+
+  it('counts an operation that a template does not mention', () => {
+    const { entries } = write([edit, ...install], {
       template: { body: '{{ author }} {{ labels.name }}' },
     })
     expect(entries.map(({ lines }) => printLines(lines))).toEqual([
