@@ -11,7 +11,7 @@ import { loadEffectiveRules } from './alerts/alertRules'
 import { alerts } from './alerts/alerts'
 
 export const firingAlerts = (scope: Scope, cluster: string, rule?: string) =>
-  alerts(scope, { cluster, rule, state: 'firing', limit: 1000 } as InputOf<'alerts'>)
+  alerts(scope, { cluster, rule, state: 'firing', notices: 'false', limit: 1000 } as InputOf<'alerts'>)
 
 /** The name of the rule for leader changes calls them unexplained, even if an incident has their likely cause. */
 const explainingIncident = ({ leaderChangeTerm }: Alert, incidents: readonly Incident[]) =>

@@ -73,9 +73,9 @@ it("sends one entry for a kubectl apply and one for another person's edit", { ti
     ])
     expect(text).not.toContain('UTC')
     expect(alerts).toHaveLength(31)
-    // A busy machine can add a few built-in alerts.
-    expect((await runCli(['status', '--cluster', cluster, '--server', product.address])).out).toMatch(
-      /alerts\s+\d firing/,
+    const { out } = await runCli(['status', '--cluster', cluster, '--server', product.address])
+    expect(out.match(/(?<=notice +People: ).*/g)).toEqual(
+      expect.arrayContaining([`${ada} made 30 changes: kubectl apply`, expect.stringContaining(`${ben} created`)]),
     )
   }
 })

@@ -1,4 +1,4 @@
-import type { AnswerOf, ResponseOf } from '../../contract'
+import { type AnswerOf, isNotice, type ResponseOf } from '../../contract'
 import { groupBy } from '../../core/groupBy'
 import { countedAlerts, unsuppressed } from '../../format/severity'
 import type { Scope } from '../../history/common/scope'
@@ -25,11 +25,19 @@ async function allAlerts({ reader, nowMs, version }: Scope, state: 'pending' | '
 export async function alertCounts(scope: Scope): Promise<ResponseOf<'alertCounts'>> {
   const [firing, pending] = await Promise.all([allAlerts(scope, 'firing'), allAlerts(scope, 'pending')])
   const countsOf = (state: 'pending' | 'firing', counted: readonly Alerts[number][]) =>
-    [...groupBy(counted, ({ cluster, rule, severity }) => JSON.stringify([cluster, rule, severity])).values()].flatMap(
-      ([first, ...others]) =>
-        first === undefined
-          ? []
-          : { cluster: first.cluster, state, rule: first.rule, severity: first.severity, count: others.length + 1 },
-    )
+    [
+      ...groupBy(counted, (one) => JSON.stringify([one.cluster, one.rule, one.severity, isNotice(one)])).values(),
+    ].flatMap(([first, ...others]) => {
+      if (first === undefined) return []
+      const { cluster, rule, severity } = first
+      return {
+        cluster,
+        state,
+        rule,
+        severity,
+        count: others.length + 1,
+        ...(isNotice(first) && { isNotice: true as const }),
+      }
+    })
   return { items: [...countsOf('firing', countedAlerts(firing)), ...countsOf('pending', unsuppressed(pending))] }
 }

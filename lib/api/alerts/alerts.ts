@@ -10,6 +10,7 @@ import { readsInputs } from '../../query/caveats/readsMembers'
 import type { WriteScope } from '../../query/common/writeScope'
 import { type AlertContext, type AlertWithContext, alertContext } from './alertContext'
 import { alertItem, eventItem } from './alertItem'
+import { onePerOperation } from './onePerOperation'
 import { someOfEachRule } from './someOfEachRule'
 
 const alertPosition = z.tuple([z.number().int(), z.string().max(200)])
@@ -17,7 +18,6 @@ const eventPosition = z.tuple([z.number().int().min(0)])
 
 /** Lists pending, firing and resolved alerts, newest first. Cancelled alerts appear only in the alert history. */
 export async function alerts(scope: Scope, input: z.output<typeof alertsQuery>): Promise<AnswerOf<'alerts'>> {
-  const position = readCursor(input.cursor, 'alerts', alertPosition)
   const clusterId = input.cluster === undefined ? undefined : (await clusterOf(scope, input.cluster)).id
   if (input.state !== 'resolved') await readsAlertInputs(scope, input.cluster)
   // A resolved alert is never silenced.
@@ -30,7 +30,14 @@ export async function alerts(scope: Scope, input: z.output<typeof alertsQuery>):
     ...(clusterId === undefined ? {} : { clusterId }),
     ...(input.rule === undefined ? {} : { rule: input.rule }),
     ...(input.severity === undefined ? {} : { severity: input.severity }),
+    ...(input.notices === undefined ? {} : { isNotice: input.notices === 'true' }),
   }
+  if (input.perOperation === 'true') {
+    if ((input.perRule ?? input.silenced) !== undefined)
+      throw badRequest('perOperation', 'perOperation cannot be combined with perRule or silenced.')
+    return onePerOperation(scope, filter, input)
+  }
+  const position = readCursor(input.cursor, 'alerts', alertPosition)
   if (input.perRule !== undefined) {
     if (input.state === undefined || input.state === 'resolved' || input.silenced !== undefined)
       throw badRequest('perRule', 'perRule needs state=firing or state=pending, and cannot be combined with silenced.')

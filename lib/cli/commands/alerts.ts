@@ -1,6 +1,7 @@
-import type { Alert } from '../../contract'
+import { type Alert, isNotice } from '../../contract'
 import { endExplanationOf } from '../../format/endReasons'
 import { withAsOf } from '../../format/heldAlert'
+import { entrySummary } from '../../format/notice'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
@@ -44,6 +45,7 @@ export const alerts = queryCommand(
           state: state === 'all' ? undefined : state,
           severity,
           rule,
+          perOperation: asJson ? undefined : 'true',
           cluster: cluster && (await chosenCluster(source, cluster)).name,
         }),
       Number(limit ?? 50),
@@ -56,16 +58,21 @@ export const alerts = queryCommand(
 )
 
 const columns: readonly TerminalColumn<Alert>[] = [
-  { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
+  {
+    head: 'SEVERITY',
+    text: ({ severity }) => severity,
+    tone: (alert) => (isNotice(alert) ? null : severityTones[alert.severity]),
+  },
   { head: 'STATE', text: formatState },
   { head: timeHead('SINCE'), text: ({ startsAt }) => formatTimestamp(Date.parse(startsAt), Date.now()) },
   { head: 'CLUSTER', text: ({ cluster }) => cluster, wideOnly: true },
   { head: 'RULE', text: ({ rule }) => rule, wideOnly: true, minWidth: 12 },
-  { head: 'SUMMARY', text: (alert) => withAsOf(alert.summary, alert, Date.now()), minWidth: 20 },
+  { head: 'SUMMARY', text: (alert) => withAsOf(entrySummary(alert), alert, Date.now()), minWidth: 20 },
 ]
 
 function formatState(alert: Alert): string {
   const { state, silencedBy, supersededBy, acknowledged } = alert
+  if (isNotice(alert) && silencedBy === null && state !== 'pending') return 'notice'
   if (endExplanationOf(alert) !== undefined) return 'closed'
   if (silencedBy !== null && state !== 'resolved') return 'silenced'
   if (supersededBy !== null && state === 'firing') return 'superseded'

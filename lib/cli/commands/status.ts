@@ -3,6 +3,7 @@ import {
   type Cluster,
   healthOf,
   type Incident,
+  isNotice,
   type Member,
   noMetricsMessage,
   type RecoveryPlan,
@@ -26,6 +27,7 @@ import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince }
 import { asRoot, clientUrl, etcdctlSetup } from '../../format/etcdctl'
 import { withAsOf } from '../../format/heldAlert'
 import { maintenanceProcedures } from '../../format/maintenance'
+import { entrySummary } from '../../format/notice'
 import { outdatedWarnings } from '../../format/outdated'
 import { attentionReasons, incidentProblems } from '../../format/overviewSummary'
 import type { Procedure } from '../../format/procedures'
@@ -48,6 +50,7 @@ import { visibleText } from '../terminal/visibleText'
 
 /** Further alerts are only counted, so that the output fits on one screen. */
 const maxListedAlerts = 5
+const maxListedNotices = 3
 
 /** Treats a denied request as an empty list. Users limited to some namespaces cannot list members or incidents. */
 function emptyIfDenied(error: unknown): { readonly items: readonly never[] } {
@@ -98,7 +101,9 @@ export const status = queryCommand(
         description: 'use the exit code in a monitoring script',
       },
     ],
-    exitCodes: { 1: 'an error occurred or, with --check, a cluster needs attention or a critical alert is firing' },
+    exitCodes: {
+      1: 'an error occurred or, with --check, a cluster needs attention or a critical alert other than a notice is firing',
+    },
   },
   async ({ cluster: named, check, urls }, { source, terminal, asJson, printJson }) => {
     const { items } = await source.request('clusters', {})
@@ -109,7 +114,9 @@ export const status = queryCommand(
     else if (found.length === 0) terminal.note('No cluster has been recorded yet.')
     else if (urls) await terminal.write(found.map((status) => formatAddresses(status, terminal)).join('\n'))
     else {
-      const texts = found.map(async (one) => formatClusterStatus(one, await planFor(source, one), terminal))
+      const texts = found.map(async (one) =>
+        formatClusterStatus(one, await planFor(source, one), await noticesOf(source, one), terminal),
+      )
       await terminal.write((await Promise.all(texts)).join('\n'))
     }
     return check && !found.every(isHealthy) ? 1 : 0
@@ -120,6 +127,15 @@ export const status = queryCommand(
 async function planFor(source: Source, { cluster, members }: ClusterStatus): Promise<RecoveryPlan | undefined> {
   if (!maintenanceProcedures(cluster, members).some(({ isUrgent }) => isUrgent)) return undefined
   return source.request('recovery', { cluster: cluster.name }).catch((error) => void emptyIfDenied(error))
+}
+
+/** Returns a line for each of the newest notices. */
+async function noticesOf(source: Source, { cluster, firing }: ClusterStatus): Promise<string[]> {
+  if (!firing.some(isNotice)) return []
+  const filter = { cluster: cluster.name, state: 'firing', notices: 'true', perOperation: 'true' }
+  const { items, nextCursor } = await quietly(source).request('alerts', { ...filter, limit: maxListedNotices })
+  const lines = items.map((notice) => entrySummary(notice).replace(`${cluster.name}: `, ''))
+  return nextCursor === null ? lines : [...lines, '`etcdscope alerts` lists the others.']
 }
 
 const tones: Readonly<Record<StatusTone, Tone | null>> = {
@@ -134,17 +150,19 @@ const tones: Readonly<Record<StatusTone, Tone | null>> = {
 function isHealthy({ cluster, firing }: ClusterStatus): boolean {
   if (cluster.state === 'archived') return true
   if (cluster.state === 'reconnecting') return false
-  const alerts = firing.filter(({ severity }) => severity === 'critical')
+  const alerts = firing.filter((alert) => alert.severity === 'critical' && !isNotice(alert))
   return attentionReasons(cluster, { leaderChanges: [], workloads: null, alerts }, Date.now()).length === 0
 }
 
 function formatClusterStatus(
-  { cluster, members, firing, pending, incidents }: ClusterStatus,
+  { cluster, members, firing: withNotices, pending, incidents }: ClusterStatus,
   plan: RecoveryPlan | undefined,
+  notices: readonly string[],
   terminal: Terminal,
 ): string {
   const { paint } = terminal
   const nowMs = Date.now()
+  const firing = withNotices.filter((alert) => !isNotice(alert))
   const [incident] = incidentProblems(incidents)
   const health = clusterHealth(cluster, nowMs)
   // An incident becomes the headline, unless the cluster's state is critical, such as a lost quorum.
@@ -176,6 +194,7 @@ function formatClusterStatus(
             : `${what}. ${cluster.source === 'etcd' ? `To grant it, ${asRoot}` : 'Run:'} ${remedy}`,
         ] as const,
     ),
+    ...notices.map((text) => ['notice', text] as const),
     ['alerts', formatAlertCounts(countedAlerts(firing), pending)],
   ] as const
   const advice = cluster.quorum.state === 'lost' ? recoveryAdvice : isCutOff(cluster) ? connectionAdvice : null

@@ -55,7 +55,7 @@ const counts = z.object({
   problems: z.number().int().describe('The Kubernetes incidents that no deploy is blamed for.'),
   leaderChanges: z.number().int().describe('Those that were not planned, and belong to no incident.'),
   failedDeploys: z.number().int().describe('The Kubernetes incidents whose cause or first suspect is a deploy.'),
-  alerts: z.number().int().describe('The rules whose alerts belong to no other event.'),
+  alerts: z.number().int().describe('The rules whose alerts belong to no other event. Notices do not count.'),
   checks: z.number().int().describe('The checks of `doctor` that fail now.'),
   gaps: z.number().int(),
   deploys: z.number().int().describe('Those that did not fail.'),

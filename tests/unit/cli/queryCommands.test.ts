@@ -13,6 +13,7 @@ import { liveStatus } from '../../support/history/liveStatus'
 import { unpackDatabase } from '../../support/history/releasedDatabase'
 import { runCli } from '../../support/product/runCli'
 import { change, testDatabase } from '../store/testDatabase'
+import { clusterOf, threeMembers } from '../ui/membersFixtures'
 
 /** Runs the query commands in this process against the recorded history of a Kubernetes cluster. */
 
@@ -276,6 +277,20 @@ it('status lists the alerts that it counts, and one row for a rule about changes
     server.responses.push({ body: JSON.stringify({ items, nextCursor: null, caveats: [], truncated: false }) })
   const { out } = await runCli(['status'], { env: { ETCDSCOPE_URL: server.url } })
   expect(out.match(/\d firing|a fault|(\(.*\) )?an edit/g)).toEqual(['2 firing', 'a fault', '(1 of 3) an edit'])
+})
+
+it.each([
+  ['a notice', { labels: { auth_change: '7' } }, 0],
+  ['an alert', {}, 1],
+])('status --check of a healthy cluster with %s that is critical', async (_, fields, code) => {
+  const [{ cluster, members, firing }] = JSON.parse((await run('status --json')).out)
+  const healthy = { ...cluster, ...clusterOf(threeMembers()), freshness: {} }
+  const alert = { ...firing[0], severity: 'critical', ...fields }
+  const server = await startHttpReceiver()
+  for (const items of [[healthy], members, [alert], [], []])
+    server.responses.push({ body: JSON.stringify({ items, nextCursor: null, caveats: [], truncated: false }) })
+  const result = await runCli(['status', '--check', '--json'], { env: { ETCDSCOPE_URL: server.url } })
+  expect([result.code, JSON.parse(result.out)[0].firing]).toEqual([code, [alert]])
 })
 
 it('status fits on one screen, and --check exits with 1 if a cluster needs attention', async () => {

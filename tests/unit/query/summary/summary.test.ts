@@ -120,7 +120,8 @@ it('asks for nobody while the alert is silenced, and lists it either way', { tim
     enabled: true,
     measure: { kind: 'changes', where: {}, by: [], windowMs: hourMs },
     comparison: '>',
-    thresholds: [{ severity: 'critical', value: 0, forMs: 0 }],
+    // Without a pending period, its alert would be a notice.
+    thresholds: [{ severity: 'critical', value: 0, forMs: 1_000 }],
   }
   const writes = [{ atMs: startMs + 1_000, key: '/app/mode', value: Buffer.from('a') }]
   const day = await replayedCluster({ startMs, writes, rules: [endpoints.createAlertRule.body.parse(rule)] })
