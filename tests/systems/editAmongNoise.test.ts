@@ -241,6 +241,20 @@ it('names the edit in the text of a message without waiting for the group interv
   expect(text).not.toContain('lastSync')
 })
 
+it('lists the install with its Secret as one notice, which is no trouble', async () => {
+  const { page, errors } = await open('kube/alerts/history?rule=People')
+  await expect
+    .poll(() => page.locator('.dt-row a').allInnerTexts())
+    .toEqual(
+      expect.arrayContaining([
+        `${ada} made ${objects + 2} changes: Helm install of search, revision 1`,
+        expect.stringContaining(`${ben} changed ConfigMap shop/prices`),
+      ]),
+    )
+  await page.getByText('0 alerts and 2 notices').waitFor()
+  expect(errors).toEqual([])
+})
+
 it('makes one entry of each further run of Helm', async () => {
   await helm('upgrade', 'search', './chart', '--disable-openapi-validation')
   await helm('rollback', 'search', '1', '--history-max=2')

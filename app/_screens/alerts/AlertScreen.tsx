@@ -11,6 +11,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
+import { isNotice } from '@/lib/contract/plain'
 import { withClusterVariables } from '@/lib/format/clusterCommands'
 import { clusterHealth, formatHealthWithCount } from '@/lib/format/clusterHealth'
 import { endExplanationOf } from '@/lib/format/endReasons'
@@ -52,6 +53,9 @@ function AlertDetails({ alert }: { alert: Alert }) {
   const duration = formatRoundedDuration(Math.max(0, endMs - Date.parse(alert.startsAt)))
   const isResolved = alert.endsAt !== null
   const closure = endExplanationOf(alert)
+  const state = closure
+    ? `closed after ${duration}, because ${closure}`
+    : `${alert.state} ${isResolved ? 'after' : 'for'} ${duration}`
   const subject = alertLabelsText(alert.labels)
   const rules = useApiItems('alertRules', {})
   const rule = rules.data?.find(({ id }) => id === alert.ruleId)
@@ -70,15 +74,12 @@ function AlertDetails({ alert }: { alert: Alert }) {
   return (
     <div className="stack">
       <Headline
-        tone={closure ? 'unknown' : isResolved ? 'ok' : severityTone[alert.severity]}
+        tone={isNotice(alert) ? 'info' : closure ? 'unknown' : isResolved ? 'ok' : severityTone[alert.severity]}
         sentence={withAsOf(alertSummaryText(alert), alert, nowMs)}
         reasons={
           <>
             {ruleTitle(alert.rule)}
-            <RuleIdentifier name={alert.rule} />:{' '}
-            {closure
-              ? `closed after ${duration}, because ${closure}`
-              : `${alert.state} ${isResolved ? 'after' : 'for'} ${duration}`}
+            <RuleIdentifier name={alert.rule} />: {isNotice(alert) ? 'a notice of a change' : state}
           </>
         }
       />

@@ -8,15 +8,16 @@ import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { useStorageError } from '@/app/_screens/useStorageError'
 import { LinkButton } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
-import { screenHref } from '@/lib/contract/plain'
+import { isNotice, screenHref } from '@/lib/contract/plain'
 import { unsuppressed } from '@/lib/format/severity'
 import { FiringPanel } from './FiringPanel'
+import { NoticesPanel } from './NoticesPanel'
 import { PendingPanel } from './PendingPanel'
 import { alertsSummary, sortAlerts, withSimilar } from './prepareAlerts'
 import { ResolvedPanel } from './ResolvedPanel'
 import './alerts.css'
 
-/** Lists the firing alerts, grouped by rule, next to the pending and resolved alerts. */
+/** Lists the firing alerts and notices, grouped by rule, next to the pending and resolved alerts. */
 export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   const { nowMs } = useRange()
   const firing = useAlerts(someAlerts(cluster, 'firing'))
@@ -51,7 +52,14 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
         />
       )}
       <div className="alerts-grid">
-        <FiringPanel query={firing} alerts={alerts} isStorageFailing={storageError !== null} />
+        <div className="stack">
+          <FiringPanel
+            query={firing}
+            alerts={alerts.filter((alert) => !isNotice(alert))}
+            isStorageFailing={storageError !== null}
+          />
+          <NoticesPanel notices={alerts.filter(isNotice)} />
+        </div>
         {/* Render both panels after the pending alerts have loaded, so that the lower one does not jump. */}
         {!pending.isPending && (
           <div className="stack">

@@ -9,7 +9,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
-import { alertHref, isChangeEvent } from '@/lib/contract/plain'
+import { alertHref } from '@/lib/contract/plain'
 import { withAsOf } from '@/lib/format/heldAlert'
 import { ruleTitle } from '@/lib/format/ruleTitle'
 import { severityTone, unsuppressed } from '@/lib/format/severity'
@@ -17,7 +17,7 @@ import { formatCount, plural } from '@/lib/format/units'
 import { AlertActions } from './AlertActions'
 import { deliveryText } from './deliveryText'
 import { type AlertGroup, groupAlerts } from './groupAlerts'
-import { alertDurationText, alertSummaryText, sortAlerts, withSimilar } from './prepareAlerts'
+import { alertDurationText, findingOf, sortAlerts, withSimilar } from './prepareAlerts'
 
 /** The number of alerts per rule that are shown before the list is expanded. */
 const ROWS_SHOWN = 3
@@ -87,7 +87,7 @@ function FiringGroup({ group }: { group: AlertGroup }) {
   const { cluster, rule, ruleId } = group
   // A large group is read only to be listed or acknowledged.
   const wantsAll = listed > group.alerts.length && (isOpen || needsAll)
-  const all = useAlerts({ state: 'firing', cluster, rule }, undefined, wantsAll).data?.items
+  const all = useAlerts({ state: 'firing', cluster, rule, notices: 'false' }, undefined, wantsAll).data?.items
   const isAlike = (alert: Alert) => alert.ruleId === ruleId && isSuppressed(alert) === isSuppressed(group.newest)
   const alerts = wantsAll && all ? sortAlerts(all.filter(isAlike)) : group.alerts
   const count = withSimilar(alerts).length
@@ -100,11 +100,7 @@ function FiringGroup({ group }: { group: AlertGroup }) {
         <div className="alert-head">
           <b>
             <bdi title={group.rule}>{only === undefined ? title : <AlertLink alert={only}>{title}</AlertLink>}</bdi>
-            {only === undefined && (
-              <span className="alert-count">
-                {isChangeEvent(group.newest) ? plural(count, 'change') : formatCount(count)}
-              </span>
-            )}
+            {only === undefined && <span className="alert-count">{formatCount(count)}</span>}
           </b>
           <span className="visually-hidden">{group.severity}</span>
           <time dateTime={group.since}>{alertDurationText({ startsAt: group.since, endsAt: null }, nowMs)}</time>
@@ -118,12 +114,6 @@ function FiringGroup({ group }: { group: AlertGroup }) {
       </div>
     </li>
   )
-}
-
-/** Returns the alert's summary without the cluster and rule names, which the screen already shows. */
-function findingOf(alert: Alert): string {
-  const prefix = `${alert.cluster}: ${alert.rule}: `
-  return alert.summary.startsWith(prefix) ? alert.summary.slice(prefix.length) : alertSummaryText(alert)
 }
 
 function AlertLink({ alert, children }: { alert: Alert; children: React.ReactNode }) {
@@ -154,9 +144,7 @@ function GroupRows({ alerts, count, all, setAll }: GroupRowsProps) {
       {count > ROWS_SHOWN && (
         <li>
           <button type="button" className="link" aria-expanded={all} onClick={() => setAll(!all)}>
-            {all
-              ? 'Show fewer'
-              : plural(count - ROWS_SHOWN, alerts.every(isChangeEvent) ? 'more change' : 'more alert')}
+            {all ? 'Show fewer' : plural(count - ROWS_SHOWN, 'more alert')}
           </button>
         </li>
       )}

@@ -13,7 +13,7 @@ const SHOWN = 8
 
 export function ResolvedPanel({ cluster }: { cluster: string }) {
   const search = useSharedSearch()
-  const query = useAlerts({ state: 'resolved', cluster, limit: SHOWN })
+  const query = useAlerts({ state: 'resolved', cluster, notices: 'false', limit: SHOWN })
   const alerts = query.data?.items ?? []
   if (alerts.length === 0 && !query.isError) return null
   const blocked = queryState(query, { failed: 'Resolved alerts could not be loaded' })

@@ -1,5 +1,7 @@
 import { formatCount, formatRoundedDuration, formatTimestamp, plural } from '@/app/_client/format'
 import type { Alert, Channel, Silence } from '@/lib/contract'
+import { alertHref, isNotice, operationHref } from '@/lib/contract/plain'
+import { operationSentence } from '@/lib/format/notice'
 import type { HeadlineText } from '@/lib/format/overviewSummary'
 import {
   countedAlerts,
@@ -34,7 +36,8 @@ export function alertsSummary(input: {
   readonly channels: readonly Channel[] | undefined
   readonly nowMs: number
 }): HeadlineText {
-  const { cluster, firing, pending, nowMs } = input
+  const { cluster, pending, nowMs } = input
+  const firing = input.firing.filter((alert) => !isNotice(alert))
   const active = countedAlerts(firing.toSorted((a, b) => a.startsAt.localeCompare(b.startsAt)))
   const notes = [...severityNotes(active, nowMs), ...silenceNotes(firing, input.silences, nowMs)]
   if (active.length < unsuppressed(firing).length) notes.push('A rule about changes counts once')
@@ -92,6 +95,17 @@ export function alertSummaryText({ summary, cluster, labels }: Pick<Alert, 'summ
   const isName = /[^a-z]/.test(firstWord) || firstWord === 'etcd' || Object.values(labels).includes(firstWord)
   return isName ? text : text.charAt(0).toUpperCase() + text.slice(1)
 }
+
+/** Returns the alert's summary without the cluster and rule names, which the screen already shows. */
+export function findingOf(alert: Alert): string {
+  if (alert.operation !== undefined) return operationSentence(alert.operation)
+  const prefix = `${alert.cluster}: ${alert.rule}: `
+  return alert.summary.startsWith(prefix) ? alert.summary.slice(prefix.length) : alertSummaryText(alert)
+}
+
+/** A notice that stands for an operation leads to that operation. */
+export const entryHref = (alert: Alert, shared?: string): string =>
+  alert.operation === undefined ? alertHref(alert, shared) : operationHref(alert.cluster, alert.operation.changeId)
 
 /** Formats the labels that are not displayed elsewhere: "etcd-1, namespace shop". */
 export function alertLabelsText(labels: Readonly<Record<string, string>>): string {

@@ -20,6 +20,17 @@ it('counts a rule about changes once per cluster, and no suppressed alert', () =
 })
 
 it.each([
+  ['a change', { changeId: 'e1-2', change: { at: '2026-11-28T12:00:00.000Z', atSource: 'observed', author: 'ada' } }],
+  ['a grant in etcd', { labels: { auth_change: '7' } }],
+])('keeps the critical notice of %s out of the headline, but not an alert', (_, fields) => {
+  const notice = alertOf({ ruleId: 'r2', severity: 'critical', ...fields })
+  const headline = (...firing) =>
+    alertsSummary({ cluster: 'prod', firing, pending: 0, silences: [], channels: undefined, nowMs: 0 })
+  expect(headline(notice)).toMatchObject({ tone: 'ok', sentence: 'No alerts are firing on prod' })
+  expect(headline(notice, alertOf())).toMatchObject({ tone: 'warn', sentence: '1 alert firing on prod' })
+})
+
+it.each([
   [{}, 'the warnings and critical alerts of every enabled rule, on all clusters.'],
   [
     { minSeverity: 'info', matchers: [{ name: 'cluster', op: '=', value: 'prod' }] },

@@ -10,19 +10,25 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
+import type { Alert } from '@/lib/contract'
+import { isNotice } from '@/lib/contract/plain'
 import { ruleTitle } from '@/lib/format/ruleTitle'
 import { alertColumns } from './alertColumns'
 import '../alerts.css'
 
 const PAGE = 200
 
-/** Lists the alerts that fired in the page's range, each with its duration. */
+/** An operation keeps its row when it gets a newer notice. */
+const rowKey = ({ id, ruleId, severity, operation }: Alert) =>
+  operation === undefined ? id : `${ruleId} ${severity} ${operation.changeId}`
+
+/** Lists the alerts that fired in the page's range, each with its duration, and one notice per operation. */
 export function AlertHistoryScreen({ cluster }: { cluster: string }) {
   const { nowMs, params, isSettled } = useRange()
   const [rule, setRule] = useUrlParam('rule')
   const query = useApiPages(
     'alerts',
-    { cluster, rule: rule ?? undefined, ...params, limit: PAGE },
+    { cluster, rule: rule ?? undefined, ...params, perOperation: 'true', limit: PAGE },
     { enabled: isSettled },
   )
   const alerts = useMemo(() => query.data?.pages.flatMap(({ items }) => items) ?? [], [query.data])
@@ -35,7 +41,9 @@ export function AlertHistoryScreen({ cluster }: { cluster: string }) {
       children: 'Try a longer time range.',
     },
   })
-  const count = `${query.hasNextPage ? 'At least ' : ''}${plural(alerts.length, 'alert')}`
+  const notices = alerts.filter(isNotice).length
+  const counts = `${plural(alerts.length - notices, 'alert')}${notices === 0 ? '' : ` and ${plural(notices, 'notice')}`}`
+  const count = `${query.hasNextPage ? 'At least ' : ''}${counts}`
   return (
     <div className="stack">
       <Headline sentence={query.data === undefined ? 'Alert history' : `${count} fired in this range`} />
@@ -51,7 +59,7 @@ export function AlertHistoryScreen({ cluster }: { cluster: string }) {
             label="Alerts"
             rows={alerts}
             columns={columns}
-            rowKey={({ id }) => id}
+            rowKey={rowKey}
             twoLines
             deferNewRows
             hasMore={query.hasNextPage}

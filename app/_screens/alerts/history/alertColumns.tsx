@@ -1,19 +1,26 @@
 import type { Column } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
-import { Status } from '@/app/_ui/StatusMark'
+import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
-import { alertHref } from '@/lib/contract/plain'
+import { isNotice } from '@/lib/contract/plain'
 import { endExplanationOf } from '@/lib/format/endReasons'
+import { entrySummary } from '@/lib/format/notice'
 import { ruleTitle } from '@/lib/format/ruleTitle'
 import { severityTone } from '@/lib/format/severity'
 import { acknowledgementText } from '../deliveryText'
-import { alertDurationText, alertLabelsText, alertSummaryText } from '../prepareAlerts'
+import { alertDurationText, alertLabelsText, alertSummaryText, entryHref, findingOf } from '../prepareAlerts'
 
-const stateOf = (alert: Alert) =>
-  alert.state === 'firing' ? 'Firing' : endExplanationOf(alert) ? 'Closed' : 'Resolved'
+function stateOf(alert: Alert): { readonly label: string; readonly tone: StatusTone } {
+  if (isNotice(alert)) return { label: 'Notice', tone: 'info' }
+  if (alert.state === 'firing') return { label: 'Firing', tone: severityTone[alert.severity] }
+  return endExplanationOf(alert) ? { label: 'Closed', tone: 'unknown' } : { label: 'Resolved', tone: 'ok' }
+}
 
-const toneOf = (alert: Alert) =>
-  alert.state === 'firing' ? severityTone[alert.severity] : endExplanationOf(alert) ? 'unknown' : 'ok'
+/** The duration of a notice is only the window of its rule. */
+const durationOf = (alert: Alert, nowMs: number) => (isNotice(alert) ? '' : alertDurationText(alert, nowMs))
+
+/** The labels of one change do not describe its operation. */
+const labelsOf = ({ labels, operation }: Alert) => (operation ? '' : alertLabelsText(labels))
 
 export function alertColumns(nowMs: number, onRule: (rule: string) => void): readonly Column<Alert>[] {
   return [
@@ -29,10 +36,10 @@ export function alertColumns(nowMs: number, onRule: (rule: string) => void): rea
       id: 'state',
       head: 'State',
       width: 'minmax(110px, 0.6fr)',
-      text: stateOf,
+      text: (alert) => stateOf(alert).label,
       cell: (alert) => (
         <div title={endExplanationOf(alert)}>
-          <Status tone={toneOf(alert)}>{stateOf(alert)}</Status>
+          <Status tone={stateOf(alert).tone}>{stateOf(alert).label}</Status>
           <small>{alert.severity}</small>
         </div>
       ),
@@ -41,8 +48,8 @@ export function alertColumns(nowMs: number, onRule: (rule: string) => void): rea
       id: 'duration',
       head: 'Duration',
       width: '110px',
-      text: (alert) => alertDurationText(alert, nowMs),
-      cell: (alert) => alertDurationText(alert, nowMs),
+      text: (alert) => durationOf(alert, nowMs),
+      cell: (alert) => durationOf(alert, nowMs),
     },
     {
       id: 'rule',
@@ -50,12 +57,12 @@ export function alertColumns(nowMs: number, onRule: (rule: string) => void): rea
       head: 'Rule',
       width: 'minmax(200px, 1.4fr)',
       text: ({ rule }) => rule,
-      cell: ({ rule, labels }) => (
+      cell: (alert) => (
         <div>
-          <button type="button" className="link" title={`Only ${rule}`} onClick={() => onRule(rule)}>
-            {ruleTitle(rule)}
+          <button type="button" className="link" title={`Only ${alert.rule}`} onClick={() => onRule(alert.rule)}>
+            {ruleTitle(alert.rule)}
           </button>
-          <small title={alertLabelsText(labels)}>{alertLabelsText(labels)}</small>
+          <small title={labelsOf(alert)}>{labelsOf(alert)}</small>
         </div>
       ),
     },
@@ -64,13 +71,13 @@ export function alertColumns(nowMs: number, onRule: (rule: string) => void): rea
       narrow: 'line',
       head: 'Summary',
       width: 'minmax(240px, 3fr)',
-      text: ({ summary }) => summary,
+      text: entrySummary,
       cell(alert) {
         const acknowledged = acknowledgementText([alert], nowMs)
         return (
           <div>
-            <a className="link" href={alertHref(alert)} title={alert.summary}>
-              {alertSummaryText(alert)}
+            <a className="link" href={entryHref(alert)} title={entrySummary(alert)}>
+              {isNotice(alert) ? findingOf(alert) : alertSummaryText(alert)}
             </a>
             {acknowledged !== null && <small title={acknowledged}>{acknowledged}</small>}
           </div>

@@ -1,7 +1,7 @@
 import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Alert, AlertRule } from '@/lib/contract'
-import { ruleHref } from '@/lib/contract/plain'
+import { isNotice, ruleHref } from '@/lib/contract/plain'
 import { ruleTitle } from '@/lib/format/ruleTitle'
 import { highestSeverity, severityTone } from '@/lib/format/severity'
 import { measureText, templatePreview, thresholdsText } from './ruleText'
@@ -86,5 +86,6 @@ function toneOf(rule: AlertRule, firing: readonly Alert[]): StatusTone {
   if (rule.state === 'disabled') return 'unknown'
   if (rule.state === 'pending') return 'progress'
   if (rule.state === 'inactive') return rule.missingInput ? 'unknown' : 'ok'
-  return severityTone[highestSeverity(firing.filter(({ ruleId }) => ruleId === rule.id)) ?? 'warning']
+  const own = firing.filter(({ ruleId }) => ruleId === rule.id)
+  return severityTone[highestSeverity(own.filter((alert) => !isNotice(alert))) ?? (own.length > 0 ? 'info' : 'warning')]
 }
