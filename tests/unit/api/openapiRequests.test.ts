@@ -17,7 +17,7 @@ import { callRoute } from './routes'
 const requests = Number(process.env.FUZZ_REQUESTS ?? 1_000)
 const seed = Number(process.env.FUZZ_SEED ?? 1)
 /** After those requests, this many more are generated. They are sent only to operations that have not yet succeeded. */
-const extraDraws = 4_000
+const extraDraws = 8_000
 /** Only a runaway request uses this much CPU time. One that hangs fails the test by its timeout. */
 const maxCpuMs = 20_000
 
