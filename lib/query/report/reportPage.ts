@@ -26,7 +26,8 @@ import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/
 import { presentStep } from '../../format/presentStep'
 import { formatBytes, formatDuration, formatUtc, plural } from '../../format/units'
 import { fileSections, limitsOfInput, noIncidentIn, type ReportInput } from './fileSections'
-import { Html, html, list, table, withCode } from './html'
+import { type Html, html, list, table, withCode } from './html'
+import { htmlPage } from './htmlPage'
 import type { Mask } from './maskNames'
 import { summarySection } from './summarySection'
 import { utcTime } from './svgChart'
@@ -55,39 +56,20 @@ export interface ReportData {
   readonly nowMs: number
 }
 
-const style = new Html(`
-body { font: 14px/1.5 system-ui, sans-serif; color: #16191d; background: #fff; max-width: 880px; margin: 32px auto; padding: 0 16px; overflow-wrap: break-word }
-h1 { font-size: 22px; margin: 0 } h2 { font-size: 17px; margin: 32px 0 8px } h3 { font-size: 14px; margin: 16px 0 4px }
-li { white-space: pre-wrap } p, ul { margin: 4px 0 } small, th, text { color: #5d6673; fill: #5d6673; font-size: 12px; font-weight: 400 }
-table { border-collapse: collapse; width: 100%; margin: 8px 0 } th, td { text-align: left; vertical-align: top; padding: 4px 12px 4px 0; border-bottom: 1px solid #e1e5ea }
-td:first-child { overflow-wrap: anywhere; min-width: 6em } figure { margin: 16px 0; break-inside: avoid } figcaption span { margin-left: 12px; font-size: 12px } figcaption i { display: inline-block; width: 10px; height: 3px; margin: 0 4px 3px 0 }
-rect { fill: #fdf0d9 } line { stroke: #e1e5ea } path { fill: none; stroke-width: 1.5; stroke-linecap: round }
-`)
-
 const time = (iso: string) => utcTime(Date.parse(iso))
 
 export function reportPage(data: ReportData): string {
   const { span, mask, nowMs, input } = data
   const hasMembers = input?.hasMembers ?? true
-  const title = `etcd report: ${mask(data.cluster)}`
-  return html`<!doctype html>
-<html lang="en">
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<title>${title}</title>
-<style>${style}</style>
-<h1>${title}</h1>
-${hasMembers ? html`<p>${input?.hasTimes === false ? 'The files have no times' : `${utcTime(span.fromMs)} to ${utcTime(span.toMs)}`}. All times are UTC.</p>` : null}
+  const body = html`${hasMembers ? html`<p>${input?.hasTimes === false ? 'The files have no times' : `${utcTime(span.fromMs)} to ${utcTime(span.toMs)}`}. All times are UTC.</p>` : null}
 <p><small>Created by etcdscope ${data.version} at ${utcTime(nowMs)}. It contains no stored values or credentials. ${
     data.isMasked
       ? 'Names, addresses and keys are masked.'
       : `It contains names, addresses and ${input?.snapshots[0] ? 'keys' : 'key prefixes'}.`
   }</small></p>
 ${hasMembers ? memberSections(data) : null}
-${input ? fileSections(input, data.isMasked, mask) : null}
-</html>
-`.text
+${input ? fileSections(input, data.isMasked, mask) : null}`
+  return htmlPage(`etcd report: ${mask(data.cluster)}`, body)
 }
 
 function memberSections(data: ReportData): Html {
