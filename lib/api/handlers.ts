@@ -141,14 +141,21 @@ export const handlers = {
   checkConnection: async () => (await import('../query/members/liveEtcd')).checkConnection,
 } satisfies Partial<Handlers<EndpointName, WriteScope>>
 
-export type DownloadName = 'export' | 'exportChanges' | 'report' | 'reportOfAll'
+export type DownloadName = 'export' | 'exportChanges' | 'coverSheet' | 'exportRequests' | 'report' | 'reportOfAll'
 
-type Download<N extends DownloadName> = (scope: Scope, input: InputOf<N>) => Promise<Export & { caveats: Caveat[] }>
+type Download<N extends DownloadName> = (
+  scope: Scope,
+  input: InputOf<N>,
+) => Promise<Export<string | Uint8Array> & { caveats: Caveat[] }>
 
 export const downloads: { readonly [N in DownloadName]: Download<N> } = {
   export: async (...args) => withCaveats((await import('../query/evidence/export')).exportKeys)(...args),
   exportChanges: async (...args) =>
     withCaveats((await import('../query/evidence/exportChanges')).exportChanges)(...args),
+  coverSheet: async (...args) =>
+    withCaveats((await import('../query/report/coverSheet/exportWithCoverSheet')).exportWithCoverSheet)(...args),
+  exportRequests: async (...args) =>
+    withCaveats((await import('../query/evidence/exportRequests')).exportRequests)(...args),
   report: async (...args) =>
     withCaveats(await silenced((await import('../query/report/downloadReport')).report))(...args),
   reportOfAll: async (...args) =>

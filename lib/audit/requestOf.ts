@@ -1,6 +1,6 @@
 import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { recordedResource } from '../kubernetes'
-import { type AuditRequest, dryRun } from '../store/interfaces/audit'
+import { type AuditRequest, dryRun, helmReleasesOnly } from '../store/interfaces/audit'
 import { deletedClaim, removedClaim, replacedClaim, writtenClaim } from './claim'
 import { denialOf } from './denial'
 import { listIn, objectIn, textIn, textsIn } from './json'
@@ -59,7 +59,7 @@ export function requestOf(event: JsonObject): AuditRequest | null {
     name: truncate(textIn(object, 'name') || textIn(objectIn(response, 'metadata'), 'name')),
     code: typeof code === 'number' ? code : 0,
     reason: truncate(textIn(objectIn(event, 'annotations'), 'authorization.k8s.io/reason')),
-    detail: hasDryRunOption(event) ? dryRun : truncate(detailOf(uri, plural)),
+    detail: hasDryRunOption(event) ? dryRun : truncate(detailOf(uri, plural, textIn(event, 'verb'))),
     claim: isWrite ? claimOf(event, object, response) : '',
     manager: isWrite && uri !== '' ? truncate(managerOf(uri, textIn(event, 'userAgent'))) : '',
     denial: truncate(denialOf(objectIn(event, 'responseStatus'))),
@@ -82,15 +82,19 @@ function hasDryRunOption(event: JsonObject): boolean {
   return (options === body || isEviction) && textsIn(options, 'dryRun').length > 0
 }
 
-function detailOf(uri: string, resource: string): string {
+function detailOf(uri: string, resource: string, verb: string): string {
   const [path = '', search = ''] = uri.split('?')
   if (resource === '') return path
   const params = new URLSearchParams(search)
   if (params.has('dryRun')) return dryRun
+  if (resource === 'secrets') return verb === 'list' && selectsHelmReleases(params) ? helmReleasesOnly : ''
   // Keep only the program name, because its arguments can contain passwords.
   const [program = ''] = (params.get('command') ?? '').trim().split(/\s/)
   return program.split('/').at(-1) ?? ''
 }
+
+/** The API server applies the first selector, and an object must meet all of its requirements. */
+const selectsHelmReleases = (params: URLSearchParams) => params.get('labelSelector')?.split(',').includes('owner=helm')
 
 function claimOf(event: JsonObject, object: JsonObject, response: JsonObject): string {
   const [verb, kind] = [textIn(event, 'verb'), textIn(response, 'kind')]

@@ -13,9 +13,12 @@ const chunkMs = 200
  * Streams the pieces with backpressure. An error aborts the transfer, so that a client cannot mistake a partial
  * download for a complete one. A download can last for hours, so each chunk needs the caller's permission.
  */
-function pieceStream(pieces: AsyncGenerator<string>, isAuthorized: () => Promise<boolean>): ReadableStream<Uint8Array> {
+function pieceStream(
+  pieces: AsyncGenerator<string | Uint8Array>,
+  isAuthorized: () => Promise<boolean>,
+): ReadableStream<Uint8Array> {
   const encoder = new TextEncoder()
-  let pending: Promise<IteratorResult<string>> | undefined
+  let pending: Promise<IteratorResult<string | Uint8Array>> | undefined
   return new ReadableStream<Uint8Array>({
     async pull(controller) {
       // Database reads may not yield to the event loop, so let other requests run between chunks.
@@ -36,7 +39,7 @@ function pieceStream(pieces: AsyncGenerator<string>, isAuthorized: () => Promise
           controller.close()
           return
         }
-        const part = encoder.encode(next.value)
+        const part = typeof next.value === 'string' ? encoder.encode(next.value) : next.value
         parts.push(part)
         size += part.byteLength
       }
@@ -49,7 +52,7 @@ function pieceStream(pieces: AsyncGenerator<string>, isAuthorized: () => Promise
 }
 
 export function downloadResponse(
-  { fileName, mediaType, pieces, caveats }: Export & { readonly caveats: readonly Caveat[] },
+  { fileName, mediaType, pieces, caveats }: Export<string | Uint8Array> & { readonly caveats: readonly Caveat[] },
   isAuthorized: () => Promise<boolean>,
 ): Response {
   const response = fileResponse(pieceStream(pieces, isAuthorized), fileName, mediaType)

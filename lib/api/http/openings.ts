@@ -7,8 +7,8 @@ import {
   type InputOf,
 } from '../../contract'
 import { caveat } from '../../history/common/caveats'
-import { csvStart } from '../../query/evidence/csvColumns'
-import type { DownloadName } from '../handlers'
+import { csvStart, requestsCsvStart } from '../../query/evidence/csvColumns'
+import { zipStart } from '../../query/evidence/zipArchive'
 import { fileHeaders } from './downloadResponse'
 import { encodedCaveats } from './encodedCaveats'
 import type { Opening } from './keptAlive'
@@ -20,10 +20,10 @@ const json: Opening = {
   start: { filler: ' ' },
 }
 
+type FileType = readonly [extension: string, type: string, Opening['start']]
+
 /** etcdctl gives a meaning to an empty line, and YAML and Markdown to an indentation. */
-const files: Readonly<
-  Record<InputOf<Exclude<DownloadName, 'reportOfAll'>>['format'], [extension: string, type: string, Opening['start']]>
-> = {
+const files: Readonly<Record<InputOf<'export' | 'exportChanges' | 'report'>['format'], FileType>> = {
   csv: ['csv', 'text/csv', { known: csvStart }],
   ndjson: ['ndjson', 'application/x-ndjson', { filler: ' ' }],
   yaml: ['yaml', 'application/yaml', { filler: '\n' }],
@@ -31,6 +31,12 @@ const files: Readonly<
   'txn-script': ['sh', 'text/plain', { filler: '\n' }],
   html: ['html', 'text/html', { filler: '\n' }],
   markdown: ['md', 'text/markdown', { filler: '\n' }],
+}
+
+/** These downloads have one type of file, whatever their parameters. */
+const fixedFiles: Partial<Record<EndpointName, FileType>> = {
+  coverSheet: ['zip', 'application/zip', { known: zipStart }],
+  exportRequests: ['csv', 'text/csv', { known: requestsCsvStart }],
 }
 
 const unknownCaveats = [caveat('limit', 'The download began before its caveats were known. See the notes in the file.')]
@@ -43,10 +49,10 @@ export function openingOf(name: EndpointName, input: object): Opening | null {
   if (slotPool !== 'costly' || name === 'connect') return null
   if (response !== null) return json
   const format = 'format' in input && isFormat(input.format) ? input.format : 'markdown'
-  const [extension, type, start] = files[format]
+  const [extension, type, start] = fixedFiles[name] ?? files[format]
   const stem = `${'cluster' in input && typeof input.cluster === 'string' ? input.cluster : 'etcdscope'}-download`
   const warning = 'unseal' in input && input.unseal === 'true' ? '-may-have-credentials' : ''
-  const headers = fileHeaders(`${stem}${warning}.${extension}`, `${type}; charset=utf-8`)
+  const headers = fileHeaders(`${stem}${warning}.${extension}`, extension === 'zip' ? type : `${type}; charset=utf-8`)
   const opening = { headers: { ...headers, [caveatsHeader]: encodedCaveats(unknownCaveats) }, start }
   // The other downloads always have their caveats in the file.
   if (name !== 'export') return opening

@@ -35,6 +35,8 @@ let openapi: { readonly version: string; readonly document: unknown } | null = n
 export const rawHandlers: { readonly [N in RawName]: RawHandler<N> } = {
   export: download('export'),
   exportChanges: download('exportChanges'),
+  coverSheet: download('coverSheet'),
+  exportRequests: download('exportRequests'),
   report: download('report'),
   reportOfAll: download('reportOfAll'),
   about: async (context, _, { signal }) => jsonResponse(await about(scopeOf(context, signal), context)),

@@ -35,6 +35,7 @@ import { recover } from './recover'
 import { report } from './report'
 import { restore } from './restore'
 import { rollback } from './rollback'
+import { secretReads } from './secretReads'
 import { serve } from './serve'
 import { status } from './status'
 import { verify } from './verify'
@@ -53,6 +54,7 @@ export const commands: readonly Command[] = [
   status,
   leaderChanges,
   authChanges,
+  secretReads,
   incidents,
   recover,
   compareCopies,

@@ -20,6 +20,7 @@ export const queryEndpoints = [
   'search',
   'blame',
   'author',
+  'requests',
   'rollback',
   'backups',
   'encryption',
@@ -37,7 +38,7 @@ export const queryEndpoints = [
 ] as const satisfies readonly EndpointName[]
 export type QueryEndpoint = (typeof queryEndpoints)[number]
 
-export type Download = 'export' | 'exportChanges' | 'report' | 'reportOfAll'
+export type Download = 'export' | 'exportChanges' | 'coverSheet' | 'exportRequests' | 'report' | 'reportOfAll'
 
 /** The parameters of an endpoint. Undefined values are omitted. A `body` is JSON text. */
 export type Parameters<N extends EndpointName> = {

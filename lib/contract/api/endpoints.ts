@@ -131,6 +131,7 @@ import {
   authorResponse,
   clientsQuery,
   clientsResponse,
+  exportRequestsQuery,
   requestsQuery,
   requestsResponse,
 } from '../kubernetes/audit'
@@ -595,6 +596,16 @@ export const endpoints = {
     response: null,
     produces: 'text/csv',
   },
+  coverSheet: {
+    ...routes.coverSheet,
+    slotPool: 'costly',
+    summary:
+      'Export changes as a ZIP archive, with a cover sheet that has the verification and the operations by author',
+    params: clusterParams,
+    query: exportChangesQuery,
+    response: null,
+    produces: 'application/zip',
+  },
   deletions: readsHistory(
     clusterEndpoint(routes.deletions, 'List pending deletions, oldest first', none, pageOf(pendingDeletion)),
   ),
@@ -661,6 +672,15 @@ export const endpoints = {
       requestsResponse,
     ),
   ),
+  exportRequests: {
+    ...routes.exportRequests,
+    slotPool: 'costly',
+    summary: 'Export every matching Secret read, denied request or session as CSV',
+    params: clusterParams,
+    query: exportRequestsQuery,
+    response: null,
+    produces: 'text/csv',
+  },
   clients: readsHistory(
     clusterEndpoint(routes.clients, 'List API server clients and their request counts', clientsQuery, clientsResponse),
   ),

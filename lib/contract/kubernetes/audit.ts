@@ -57,7 +57,7 @@ export const authorResponse = z.object({
 })
 
 export const auditKinds = ['refused', 'session', 'secret'] as const
-export const requestsQuery = z.object({
+export const exportRequestsQuery = z.object({
   kind: z
     .enum(auditKinds)
     .describe(
@@ -66,9 +66,36 @@ export const requestsQuery = z.object({
     ),
   from: instantParam.default('-24h'),
   to: instantParam.default('now'),
-  ...pageParams,
+  user: z.string().max(200).optional().describe('Text in the user, the impersonated user, the client or an address.'),
+  namespace: z
+    .string()
+    .max(2000)
+    .optional()
+    .describe('Comma-separated namespaces. A list or watch of all namespaces matches too.'),
+  name: z
+    .string()
+    .max(300)
+    .optional()
+    .describe('Text in the name, or NAMESPACE/NAME. A list or watch matches too, because it returns every object.'),
+  routine: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe("With false, leaves out and counts Helm's reads of its releases, and the Secret reads of controllers."),
 })
-export const requestsResponse = pageOf(auditRequest)
+export const requestsQuery = exportRequestsQuery.extend(pageParams)
+
+export const hiddenReads = z.object({
+  helm: z.number().int().describe("Helm's reads of its own release Secrets."),
+  automation: z.number().int().describe('Reads by automation, with a client that people do not operate.'),
+})
+export type HiddenReads = z.infer<typeof hiddenReads>
+
+export const requestsResponse = pageOf(auditRequest).extend({
+  hidden: hiddenReads.describe('What `routine=false` left out of this page. Add up all pages for the total.'),
+  searchedTo: time
+    .optional()
+    .describe('Set if the search stopped at this time before the page was full. `nextCursor` continues it.'),
+})
 
 export const clientsQuery = z.object({ from: instantParam.default('-1h'), to: instantParam.default('now') })
 export const clientsResponse = z.object({

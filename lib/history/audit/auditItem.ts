@@ -1,7 +1,7 @@
 import type { AuditRequestItem, Change } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import type { AuditRequest, ClusterRef } from '../../store'
-import type { AuthorName, NamedAuthor } from '../../store/interfaces/audit'
+import { type AuthorName, helmReleasesOnly, type NamedAuthor } from '../../store/interfaces/audit'
 import type { ChangeRow } from '../../store/store'
 import type { Scope } from '../common/scope'
 
@@ -25,7 +25,7 @@ export function auditItem(request: AuditRequest): AuditRequestItem {
     code: request.code === 0 ? null : request.code,
     allowedBy: textOrNull(request.reason),
     deniedBy: textOrNull(request.denial),
-    program: resource === '' ? null : textOrNull(detail),
+    program: resource === '' || detail === helmReleasesOnly ? null : textOrNull(detail),
   }
 }
 

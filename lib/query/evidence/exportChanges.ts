@@ -1,6 +1,7 @@
 import { markRelisted } from '../../audit/markRelisted'
 import {
   builtInAutomation,
+  type Change,
   candidatesOf,
   compileAuthorFilter,
   type InputOf,
@@ -22,15 +23,27 @@ import { kindNames } from '../common/kinds'
 import { startProgress } from '../record/progress'
 import type { Export } from '../restore/exportSource'
 import { authorDelayMs, continuationOf } from './exportPosition'
-import { type Format, formats, type Header } from './formats'
+import { type Format, formats, type Header, type Totals } from './formats'
+import { identityOf } from './identityOf'
 import { limitationsOf } from './limitations'
 
 const rowsPerRead = 500
 /** Concurrent reads share round trips to PostgreSQL. Each can return values of several megabytes. */
 const concurrentValues = 16
 
+/** Sees what the file gets, while it is written. */
+export interface ExportObserver {
+  onChanges(changes: readonly Change[]): Promise<void>
+  onEnd(totals: Totals): void
+}
+
 /** Every change that History lists with these filters, oldest first. Changes that are recorded during the export are not included. */
 export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'>): Promise<Export> {
+  return (await prepareExport(scope, input)).open()
+}
+
+/** Fixes what an export selects, and what it lacks. No change is read before the file's pieces are. */
+export async function prepareExport(scope: Scope, input: InputOf<'exportChanges'>) {
   const { cluster: name, format, from, to, after, ...filters } = input
   if (filters.preset?.length && filters.resource?.length) {
     throw badRequest('preset', 'Specify either preset or resource, not both.')
@@ -64,23 +77,34 @@ export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'
     chainHead: await scope.reader.chainHead(cluster),
     ...(await limitationsOf(scope, cluster, period, next?.committed)),
   }
-  return {
+  const open = (observer?: ExportObserver): Export => ({
     fileName: `${name}-${filters.preset?.join('-') || 'changes'}-${header.exportedAt.replace(/[-:]|\.\d+/g, '')}.${format}`,
     mediaType: formats[format].mediaType,
-    pieces: pieces(scope, cluster, filter, formats[format], header),
-  }
+    pieces: pieces(scope, cluster, filter, formats[format], header, observer),
+  })
+  return { cluster, period, header, open }
 }
 
-async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, format: Format, header: Header) {
+async function* pieces(
+  scope: Scope,
+  cluster: ClusterRow,
+  filter: ChangeFilter,
+  format: Format,
+  header: Header,
+  observer: ExportObserver | undefined,
+) {
   yield format.header(header)
   const kinds = await kindNames(scope, cluster)
   const totals = { changes: 0, estimatedTimes: 0, withoutAuthor: 0 }
   for await (const found of matchingRows(scope, cluster, filter)) {
     const byOf = await authorsOf(scope, cluster, found)
-    const rows = found.map((row) => markRelisted(cluster.gaps, row))
+    const rows = found
+      .map((row) => markRelisted(cluster.gaps, row))
+      .map((row) => ({ row, item: changeItem(row, kinds, byOf(row)) }))
+    await observer?.onChanges(rows.map(({ item }) => item))
     for (let from = 0; from < rows.length; from += concurrentValues) {
-      const changes = rows.slice(from, from + concurrentValues).map(async (row) => ({
-        ...changeItem(row, kinds, byOf(row)),
+      const changes = rows.slice(from, from + concurrentValues).map(async ({ row, item }) => ({
+        ...item,
         ...(await changedFields(scope.reader, cluster, row, isFoundByFirstRead(cluster, row))),
       }))
       for (const change of await Promise.all(changes)) {
@@ -91,7 +115,9 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
       }
     }
   }
-  yield format.footer({ ...totals, ...(filter.by && { excluded: await excludedAuthors(scope, cluster, filter) }) })
+  const end = { ...totals, ...(filter.by && { excluded: await excludedAuthors(scope, cluster, filter) }) }
+  observer?.onEnd(end)
+  yield format.footer(end)
 }
 
 /** Counts what the filter by author left out. It has no say in which rows the file has. */
@@ -117,12 +143,6 @@ async function excludedAuthors(scope: Scope, cluster: ClusterRow, filter: Change
   return [...excluded]
     .map(([author, changes]) => ({ author, changes }))
     .sort((a, b) => b.changes - a.changes || a.author.localeCompare(b.author))
-}
-
-function identityOf(candidates: readonly { user: string; actingAs: string | null }[], manager: string | null): string {
-  if (candidates.length === 0) return manager === null ? 'unknown' : `unknown, with the field manager ${manager}`
-  const names = candidates.map(({ user, actingAs }) => (actingAs ? `${user} as ${actingAs}` : user))
-  return [...new Set(names)].sort().join(' or ')
 }
 
 /** Limits the filter to the revisions of each epoch that were stored when the export began. */

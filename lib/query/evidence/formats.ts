@@ -1,9 +1,8 @@
 import type { Change } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
-import { csvLine } from '../../core/text/csv'
 import { estimatedTimeText } from '../../format/estimatedTime'
 import type { ChangedFields } from '../../history/values/changedFields'
-import { csvColumns, csvStart } from './csvColumns'
+import { csvColumns, csvStart, rowOf } from './csvColumns'
 import type { limitationsOf } from './limitations'
 
 /** The header of an export of changes. docs/reference/auditing.md describes the CSV and NDJSON formats. */
@@ -46,9 +45,7 @@ const ndjson: Format = {
   footer: (totals) => ndjsonLine('end', totals),
 }
 
-/** Formats a CSV row. The export's header, warnings and totals are rows too, because CSV has no comments. */
-const row = (cells: Partial<Record<(typeof csvColumns)[number], string | null | undefined>>) =>
-  `${csvLine(csvColumns.map((column) => cells[column] ?? ''))}\r\n`
+const row = rowOf(csvColumns)
 
 const csv: Format = {
   mediaType: 'text/csv; charset=utf-8',

@@ -15,11 +15,11 @@ import { type ExportTarget, namespaceSelections } from './exportTarget'
 import { planRollback } from './plainRollback'
 import { discardedEdits, editsAfter } from './singleChange'
 
-export interface Export {
+export interface Export<Piece = string> {
   readonly fileName: string
   readonly mediaType: string
   /** The file in chunks. YAML and NDJSON have at most one key per chunk, and read keys as chunks are consumed. */
-  readonly pieces: AsyncGenerator<string>
+  readonly pieces: AsyncGenerator<Piece>
 }
 
 type Selection = Omit<InputOf<'export'>, 'format' | 'owned' | 'pinned' | 'lost'>

@@ -46,6 +46,8 @@ export interface AuditRequest {
 
 /** The `detail` of a request that stored nothing. */
 export const dryRun = 'dry run'
+/** The `detail` of a list of Secrets whose selector admits only Helm's records of releases. */
+export const helmReleasesOnly = 'Helm releases only'
 
 /** How certain it is that a request caused a change. docs/reference/auditing.md defines the levels. */
 export type AuditCertainty = 'exact' | 'likely' | 'oneOf'
@@ -116,6 +118,9 @@ export interface ChangeAuthor {
 }
 
 export type AuthorName = Pick<AuditRequest, 'user' | 'actingAs' | 'agent'>
+
+/** Replaces the name of a person when it expires. */
+export const unnamedUser = 'a person'
 
 /** The part of a {@link ChangeAuthor} that is kept after its requests have expired. */
 export interface NamedAuthor extends Pick<ChangeAuthor, 'epoch' | 'revision' | 'certainty'> {

@@ -14,6 +14,8 @@ export interface BusyRequest {
 const notTimed = [
   ...['/stream', '/session/oidc', '/session/oidc/callback', '/kube-contexts', '/verify', '/progress'],
   ...['/livez', '/readyz', '/leases', '/etcd-users', '/users', '/tokens'],
+  // It verifies the whole history.
+  '/changes/cover-sheet',
   // These read one row by its primary key, and the history has no such row.
   ...['/alerts/{id}', '/silences/{id}', '/channels/{id}'],
   // The cluster was never restored, and has no Helm release.
@@ -132,6 +134,7 @@ export async function busyRequests(get, { withPairs = true } = {}) {
     '/explain': [{ key: deployment }, { key: deployment, since: 'hourAgo', at: 'to' }],
     '/workloads': [{}, { at: 'hourAgo' }, { q: 'app-0' }],
     '/requests': inRanges({ kind: 'refused' }),
+    '/requests/export': inRanges({ kind: 'secret' }),
   }
   const parameters = { cluster: agedName, kind: 'Deployment', namespace: 'shop', name: 'app-0' }
   const ids = { '/incidents/{id}': incident?.id, '/alert-rules/{id}': (await get('alert-rules')).items[0].id }

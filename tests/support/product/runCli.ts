@@ -14,6 +14,8 @@ interface CliOptions {
   readonly colours?: boolean
   readonly abort?: AbortController
   readonly onWrite?: (text: string) => void
+  /** Gets the output as it is, for a command that writes no text. */
+  readonly onBytes?: (piece: string | Uint8Array) => void
 }
 
 /** Runs an `etcdscope` command in this process. */
@@ -27,6 +29,7 @@ export async function runCli(args: readonly string[], options: CliOptions = {}):
     write: async (piece: string | Uint8Array) => {
       const text = typeof piece === 'string' ? piece : Buffer.from(piece).toString('utf8')
       out += text
+      options.onBytes?.(piece)
       onWrite?.(text)
     },
     note: (line: string) => {

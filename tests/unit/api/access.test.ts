@@ -135,6 +135,7 @@ const inputs: Partial<Record<EndpointName, { query?: Record<string, string>; bod
   gitops: { query: { revision: '5' } },
   release: { query: { namespace: 'shop', name: 'till' } },
   requests: { query: { kind: 'refused' } },
+  exportRequests: { query: { kind: 'secret' } },
   sendLogs: { body: [{ member: 'a', log: '2026-01-01 00:00:00.000000 I | embed: ready to serve client requests' }] },
   sendAuditEvents: { body: { kind: 'EventList', items: [event] } },
   changeFeed: { body: {} },

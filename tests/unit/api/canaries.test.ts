@@ -128,6 +128,7 @@ it('never leaks a secret to stored values, database files, responses or exports,
     ['compare', { from: '2', to: 'now' }],
     ['export', { format: 'yaml' }],
     ['export', { format: 'ndjson' }],
+    ['coverSheet', {}],
     ...[...seen.keys()].flatMap((key): [EndpointName, Record<string, string>][] => [
       ['value', { key, raw: 'true' }],
       ['history', { key }],

@@ -140,6 +140,7 @@ describe('a request for something that does not exist', () => {
     gitops: { revision: '5' },
     release: { namespace: 'shop', name: 'till' },
     requests: { kind: 'refused' },
+    exportRequests: { kind: 'secret' },
   }
   it.each(clusterEndpoints)('returns 404 from %s for an unknown cluster', async (name) => {
     for (const cluster of ['other', '..%2f', 'a b']) {

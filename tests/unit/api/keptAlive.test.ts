@@ -6,7 +6,8 @@ import { caveat, caveats, caveatsHeader, endpoints } from '@/lib/contract'
 import { completeText, pendingHeader } from '@/lib/contract/api/lateFailure'
 import { AppError } from '@/lib/core/errors'
 import { problemOf } from '@/lib/http/problem'
-import { csvStart } from '@/lib/query/evidence/csvColumns'
+import { csvStart, requestsCsvStart } from '@/lib/query/evidence/csvColumns'
+import { zipStart } from '@/lib/query/evidence/zipArchive'
 // A late export loads this module, which takes real time.
 import '@/lib/query/restore/exportLines'
 import { FakeClock } from '../../support/fakes/fakeClock'
@@ -68,6 +69,15 @@ it('adds nothing to a CSV file that begins late and pauses twice for an hour', a
   expect(headers.get('content-disposition')).toBe('attachment; filename="prod-download.csv"')
   expect(headers.has(pendingHeader)).toBe(true)
   expect(JSON.parse(decodeURIComponent(headers.get(caveatsHeader)))).toMatchObject([{ kind: 'limit' }])
+})
+
+it.each([
+  ['coverSheet', { format: 'csv' }, zipStart, 'prod-download.zip'],
+  ['exportRequests', {}, requestsCsvStart, 'prod-download.csv'],
+])('begins a late download of %s as its own type of file', async (name, input, start, fileName) => {
+  const { text, headers } = await served(name, { cluster: 'prod', ...input }, [minuteMs], [`${start}rest`])
+  expect(text).toBe(`${start.replace('\ufeff', '')}rest`)
+  expect(headers.get('content-disposition')).toContain(fileName)
 })
 
 it.each(['yaml', 'txn', 'txn-script', 'ndjson'])('ends a late export as %s with its caveats', async (format) => {

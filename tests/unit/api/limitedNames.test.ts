@@ -120,7 +120,7 @@ it('shows a viewer of one namespace no other name in any response, error or expo
     return [...leaking]
   }
   expect(await leakingRoutes(null)).toEqual(
-    expect.arrayContaining(['clusters', 'value', 'export', 'exportChanges', 'alertRules', 'alertRule']),
+    expect.arrayContaining(['clusters', 'value', 'export', 'exportChanges', 'coverSheet', 'alertRules', 'alertRule']),
   )
   expect(await leakingRoutes(['shop'])).toEqual([])
 })

@@ -83,6 +83,7 @@ const lists: [EndpointName, Record<string, string>, Record<string, string>?][] =
   ['export', { format: 'yaml' }],
   ['exportChanges', { format: 'ndjson', prefix: '/registry/configmaps/' }],
   ['exportChanges', { format: 'csv', prefix: '/registry/deployments/' }],
+  ['coverSheet', { prefix: '/registry/deployments/' }],
   ['workloads', { limit: '1000' }],
   ['workloadSummary', { ...range, by: 'namespace' }],
   ['workloadLanes', range],

@@ -6,6 +6,7 @@ import * as readyz from '@/app/readyz/route'
 import { router } from '@/lib/api/http/router'
 import { type ApiEndpoint, type EndpointName, endpoints } from '@/lib/contract'
 import { provideRouter } from '@/lib/core/sharedRouter'
+import { unzipped } from '../../support/unzipped'
 
 provideRouter(router)
 
@@ -20,10 +21,16 @@ interface Options {
   method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   body?: unknown
   signal?: AbortSignal
+  /** Otherwise, a ZIP archive becomes the text of its files, so that a search for a leak sees into it. */
+  keepsArchive?: boolean
 }
 
 /** Calls a route handler as Next.js does, with the path parameters passed separately as a promise. */
-export function callRoute(name: EndpointName, query: Record<string, string> | string = {}, options: Options = {}) {
+export async function callRoute(
+  name: EndpointName,
+  query: Record<string, string> | string = {},
+  options: Options = {},
+) {
   const endpoint: ApiEndpoint<z.ZodObject, z.ZodObject, unknown> = endpoints[name]
   const { cluster = 'prod', headers = {}, method = endpoint.method ?? 'GET', body, signal } = options
   const given: Record<string, string> = { cluster, ...options.params }
@@ -43,7 +50,10 @@ export function callRoute(name: EndpointName, query: Record<string, string> | st
     ...(signal && { signal }),
   })
   const segments = endpoint.path.split('/').map((part) => params[part.slice(1, -1)] ?? part)
-  return (outsideApi[name] ?? catchAll)[method](request, { params: Promise.resolve({ path: segments.slice(2) }) })
+  const route = outsideApi[name] ?? catchAll
+  const response = await route[method](request, { params: Promise.resolve({ path: segments.slice(2) }) })
+  if (options.keepsArchive || response.headers.get('content-type') !== 'application/zip') return response
+  return new Response(Object.values(unzipped(await response.bytes())).join('\n'), response)
 }
 
 export function callUnknownRoute(path: string, method: 'GET' | 'POST' = 'GET') {

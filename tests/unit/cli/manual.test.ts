@@ -38,6 +38,7 @@ const guides: Readonly<Record<string, string>> = {
   export: '[Rolling back](../guides/rollback.md)',
   'compare-copies': '[Recover a broken cluster](../guides/recovery.md#choose-among-the-survivors)',
   'export-changes': '[Export changes](../guides/auditing.md#export-changes)',
+  'secret-reads': '[Find out who read a Secret](../guides/auditing.md#find-out-who-read-a-secret)',
   verify: '[Verify the history](../operations/backup-and-upgrade.md#verify-the-history)',
   purge: '[Purge stored values](../operations/redaction.md#purge-stored-values)',
   backup: '[Back up](../operations/backup-and-upgrade.md#back-up)',

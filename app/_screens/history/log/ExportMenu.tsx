@@ -20,6 +20,9 @@ export function ExportMenu({ cluster, params }: { cluster: string; params: Query
       <MenuLabel>Current filters and time range</MenuLabel>
       <MenuItem onSelect={() => save({ ...params, format: 'csv' })}>Download CSV</MenuItem>
       <MenuItem onSelect={() => save({ ...params, format: 'ndjson' })}>Download NDJSON</MenuItem>
+      <MenuItem note="CSV in a ZIP" onSelect={() => download(endpointHref('coverSheet', { cluster, ...params }))}>
+        Download with cover sheet
+      </MenuItem>
       {hasKubernetes && <MenuLabel>{range.isChosen ? 'This time range' : 'All recorded changes'}, as CSV</MenuLabel>}
       {hasKubernetes &&
         offered.map((preset) => (

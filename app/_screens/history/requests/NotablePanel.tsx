@@ -1,16 +1,22 @@
 'use client'
 
 import { useMemo } from 'react'
+import { endpointHref } from '@/app/_client/api'
 import { useRange } from '@/app/_client/range'
 import { useApiPages } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
+import { Button } from '@/app/_ui/Button'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
+import { download } from '@/app/_ui/SaveButton'
 import { Segmented } from '@/app/_ui/Segmented'
 import { queryState } from '@/app/_ui/States'
 import type { AuditRequestItem } from '@/lib/contract'
 import { formatUser } from '@/lib/format/author'
+import { hiddenReadsText, sumOfHidden } from '@/lib/format/hiddenReads'
+import { requestTarget } from '@/lib/format/requestTarget'
+import { RequestFilterBar, useRequestFilters } from './RequestFilterBar'
 
 const kinds = [
   { value: 'refused', label: 'Refused' },
@@ -31,19 +37,41 @@ export function NotablePanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const [chosen, setChosen] = useUrlParam('kind')
   const kind = kinds.find(({ value }) => value === chosen)?.value ?? 'refused'
-  const query = useApiPages('requests', { cluster, kind, ...params, limit: pageSize })
+  const filters = useRequestFilters(kind === 'secret')
+  const selection = { cluster, kind, ...params, ...filters.params } as const
+  const query = useApiPages('requests', { ...selection, limit: pageSize })
   const items = useMemo(() => query.data?.pages.flatMap((page) => page.items) ?? [], [query.data])
+  const searchedTo = query.data?.pages.at(-1)?.searchedTo
+  const hidden = sumOfHidden(query.data?.pages ?? [])
+  const hiddenText = hiddenReadsText(hidden, query.hasNextPage)
+  const loadMore = () => void (query.hasNextPage && !query.isFetchingNextPage && query.fetchNextPage())
+  const isPart = filters.isSet || hiddenText !== null || searchedTo !== undefined
   const fallback = queryState(query, {
     failed: 'The requests could not be loaded',
     isEmpty: items.length === 0,
-    empty: { title: emptyTitles[kind] },
+    empty: { title: isPart ? `No matching requests ${searchedTo ? 'so far' : 'in this range'}` : emptyTitles[kind] },
   })
   return (
     <Panel
       title="Notable requests"
       flush
       actions={<Segmented label="Request type" value={kind} options={kinds} onChange={setChosen} />}
+      foot={
+        searchedTo && (
+          <span>
+            Searched back to <Time value={searchedTo} />.{' '}
+            <button type="button" className="link" disabled={query.isFetchingNextPage} onClick={loadMore}>
+              Search older requests
+            </button>
+          </span>
+        )
+      }
     >
+      <RequestFilterBar filters={filters} hiddenText={hiddenText}>
+        <Button icon="download" onClick={() => download(endpointHref('exportRequests', selection))}>
+          Download CSV
+        </Button>
+      </RequestFilterBar>
       {fallback ?? (
         <DataTable
           id="requests"
@@ -52,15 +80,13 @@ export function NotablePanel({ cluster }: { cluster: string }) {
           columns={columns}
           rowKey={({ id, at }) => id + at}
           hasMore={query.hasNextPage}
-          onEnd={() => void (query.hasNextPage && !query.isFetchingNextPage && query.fetchNextPage())}
+          onEnd={() => searchedTo === undefined && loadMore()}
           maxHeightPx={520}
         />
       )}
     </Panel>
   )
 }
-
-const objectOf = ({ namespace, name }: AuditRequestItem) => [namespace, name].filter((part) => part !== null).join('/')
 
 const columns: readonly Column<AuditRequestItem>[] = [
   {
@@ -86,12 +112,12 @@ const columns: readonly Column<AuditRequestItem>[] = [
     width: 'minmax(200px, 4fr)',
     cell: (request) => (
       <span title={request.deniedBy ?? request.allowedBy ?? undefined}>
-        {request.verb} {request.resource} <b>{objectOf(request)}</b>
+        {request.verb} {request.resource} <b>{requestTarget(request)}</b>
         {request.program !== null && <code> {request.program}</code>}
         {request.deniedBy !== null && <span className="mid"> ({request.deniedBy})</span>}
       </span>
     ),
-    text: (request) => `${request.verb} ${request.resource} ${objectOf(request)} ${request.deniedBy ?? ''}`.trim(),
+    text: (request) => `${request.verb} ${request.resource} ${requestTarget(request)} ${request.deniedBy ?? ''}`.trim(),
   },
   {
     id: 'code',

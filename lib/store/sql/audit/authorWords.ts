@@ -1,4 +1,4 @@
-import type { AuditRequest, AuthorName } from '../../interfaces/audit'
+import { type AuditRequest, type AuthorName, unnamedUser } from '../../interfaces/audit'
 import { int, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
@@ -17,8 +17,7 @@ export function authorWord(candidates: readonly Sender[]): string {
   return candidates.map((request) => candidateMark + fieldsOf(request)).join('')
 }
 
-/** Replaces the name of a person when it expires. */
-export const unnamedPerson = authorWord([{ user: 'a person', actingAs: '', agent: '', from: [] }])
+export const unnamedPerson = authorWord([{ user: unnamedUser, actingAs: '', agent: '', from: [] }])
 
 /** Splits a word into the words of its single candidates. */
 export const candidatesInWord = (word: string): string[] =>
