@@ -80,11 +80,13 @@ async function rollBackRelease(driver: ReleaseDriver, upgrade: Write) {
   const edits = await driver.editsInEffect()
   const { preview, after } = await undo(driver, upgrade)
   await driver.forgetOverwritten()
-  expect(preview.commands).toEqual([expect.stringContaining(' rollback shop ')])
+  expect(preview.commands, `${JSON.stringify(preview.advice)}\n${driver.log.join('\n')}`).toEqual([
+    expect.stringContaining(' rollback shop '),
+  ])
   const isKept = ({ object, field, present }: EditInEffect) =>
     field === null ? !after.has(object) : after.has(object) && after.get(object)?.get(field) === present
   for (const edit of edits) {
-    const named = preview.helm?.edits.find(
+    const named = preview.helm?.edits.findLast(
       ({ object, field }) => object === edit.object && (field === null || isWithin(edit.field ?? '', field)),
     )
     // A removal has no effect on an object that the rollback deletes, or that it leaves deleted.

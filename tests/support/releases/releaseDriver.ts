@@ -1,6 +1,9 @@
 import { exec } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { request } from 'node:https'
 import { delimiter, dirname, join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { isDeepStrictEqual, promisify } from 'node:util'
 import { parseAllDocuments } from 'yaml'
 import { seededRandom } from '../generators/seededRandom'
@@ -42,7 +45,12 @@ export interface EditInEffect extends HandEdit {
 export type ClusterState = Map<string, Fields>
 
 const keyFolders = { ConfigMap: 'configmaps', Deployment: 'deployments', Service: 'services/specs' }
-const kinds = 'deployments,services,configmaps,secrets,widgets'
+const collections = [
+  ...['services', 'configmaps', 'secrets'].map((resource) => `/api/v1/namespaces/*/${resource}`),
+  '/apis/apps/v1/namespaces/*/deployments',
+  '/apis/example.com/v1/namespaces/*/widgets',
+  '/apis/rbac.authorization.k8s.io/v1/clusterroles',
+]
 
 export class ReleaseDriver {
   readonly namespace: string
@@ -64,7 +72,7 @@ export class ReleaseDriver {
     const chosen = Object.entries(choices).map(([name, values]) => [name, this.pick<unknown>(values)])
     this.#values = { ...Object.fromEntries(chosen), build: 0 }
     mkdirSync(join(folder, 'chart/templates'), { recursive: true })
-    for (const [name, text] of Object.entries(chartFiles)) writeFileSync(join(folder, 'chart', name), text)
+    for (const [name, content] of Object.entries(chartFiles)) writeFileSync(join(folder, 'chart', name), content)
     this.#env = {
       PATH: [dirname(program('kubectl')), dirname(program('helm')), process.env.PATH].join(delimiter),
       HOME: folder,
@@ -82,22 +90,29 @@ export class ReleaseDriver {
     return (await promisify(exec)(command, { cwd: this.folder, env: this.#env })).stdout
   }
 
-  /** Installs or upgrades the release with a new image and some other values. Returns the write of that image. */
-  async upgrade(isServerSide: boolean, given: Partial<Values> = {}): Promise<{ key: string; revision: string }> {
+  /**
+   * Installs or upgrades the release with a new image and some other values. Returns the write of that image. `alter` can
+   * change the list of manifests.
+   */
+  async upgrade(
+    isServerSide: boolean,
+    given: Partial<Values> = {},
+    alter = (_objects) => {},
+  ): Promise<{ key: string; revision: string }> {
     const changed = Object.entries(choices)
       .filter(() => this.random() < 0.4)
       .map(([name, values]) => [name, this.pick<unknown>(values)])
     this.#values = { ...this.#values, ...Object.fromEntries(changed), ...given, build: this.#values.build + 1 }
     const objects = manifestsOf(this.namespace, this.#values)
+    alter(objects)
     writeFileSync(join(this.folder, 'values.json'), JSON.stringify({ objects }))
     const method = isServerSide ? '--server-side=true --force-conflicts' : '--server-side=false'
     this.log.push(`upgrade ${method} ${JSON.stringify(this.#values)}`)
-    const from = await this.revision()
-    const flags = `-n ${this.namespace} --create-namespace -f values.json --history-max=0 ${method}`
+    const flags = `-n ${this.namespace} --create-namespace -f values.json --history-max=0 --disable-openapi-validation ${method}`
     await this.run(`helm upgrade --install ${releaseName} ./chart ${flags}`)
     await this.forgetOverwritten()
     const key = this.#keyOf('Deployment', 'web')
-    return { key, revision: await this.#firstWrite(key, from) }
+    return { key, revision: await this.#since(key, (value) => value?.includes(`web:${this.#values.build}`) ?? false) }
   }
 
   /** Edits a random field. Returns null if its object is gone, or if the edit would change nothing. */
@@ -107,7 +122,8 @@ export class ReleaseDriver {
     const fields = (await this.objects()).get(`${kind} ${this.namespace}/${name}`)
     if (fields === undefined || fields.get(field) === value) return null
     const patch = ['--type', kind === 'Widget' ? 'merge' : 'strategic', '-p', JSON.stringify(editable.patchOf(value))]
-    return this.#byHand({ kind, name, field, value }, (manager) => ['patch', `--field-manager=${manager}`, ...patch])
+    const args = ['patch', ...patch, '-o', 'jsonpath={.metadata.resourceVersion}']
+    return this.#byHand({ kind, name, field, value }, (manager) => [...args, `--field-manager=${manager}`])
   }
 
   /** Deletes a random object. Returns null if it is gone already. */
@@ -120,10 +136,17 @@ export class ReleaseDriver {
   async #byHand({ kind, name, field, value }, argsOf: (manager: string) => string[]): Promise<HandEdit> {
     const author = this.pick(people)
     const manager = `kubectl-${author}`
-    const from = await this.revision()
-    await this.plane.kubectl([...argsOf(manager), kind, name, '-n', this.namespace, `--token=token-of-${author}`])
+    const written = await this.plane.kubectl([
+      ...argsOf(manager),
+      kind,
+      name,
+      '-n',
+      this.namespace,
+      `--token=token-of-${author}`,
+    ])
     const [object, key] = [`${kind} ${this.namespace}/${name}`, this.#keyOf(kind, name)]
-    const edit = { object, field, present: value, author, manager, key, revision: await this.#firstWrite(key, from) }
+    const revision = field === null ? await this.#since(key, (stored) => stored === undefined) : written
+    const edit = { object, field, present: value, author, manager, key, revision }
     this.log.push(`${author} at ${edit.revision}: ${object} ${field === null ? 'deleted' : `${field} = ${value}`}`)
     this.#edits.push(edit)
     return edit
@@ -166,8 +189,8 @@ export class ReleaseDriver {
 
   /** The hand edits because of which the cluster differs from the deployed revision. */
   async editsInEffect(): Promise<EditInEffect[]> {
-    const text = await this.run(`helm get manifest ${releaseName} -n ${this.namespace}`)
-    const manifests = parseAllDocuments(text).flatMap((document) => document.toJS() ?? [])
+    const rendered = await this.run(`helm get manifest ${releaseName} -n ${this.namespace}`)
+    const manifests = parseAllDocuments(rendered).flatMap((document) => document.toJS() ?? [])
     const defaulted = await this.#withDefaults(manifests)
     return this.#lasting(await this.objects()).flatMap((edit) => {
       const at = manifests.findIndex((manifest) => titleOf(manifest) === edit.object)
@@ -183,20 +206,27 @@ export class ReleaseDriver {
   async #withDefaults(manifests): Promise<object[]> {
     const items = manifests.map((one) => ({ ...one, metadata: { ...one.metadata, name: `dry-${one.metadata.name}` } }))
     const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items })
-    const text = await this.plane.kubectl(['create', '--dry-run=server', '-o', 'json', '-f', '-'], list)
-    return text.split(/^(?={)/m).map((part) => JSON.parse(part))
+    const created = await this.plane.kubectl(['create', '--dry-run=server', '-o', 'json', '-f', '-'], list)
+    return created.split(/^(?={)/m).map((part) => JSON.parse(part))
   }
 
   /** The objects of the chart that exist. */
   async objects(): Promise<ClusterState> {
-    const args = ['get', `${kinds},clusterroles`, '-n', this.namespace, '-l', 'tier=shop', '-o', 'json']
-    const { items } = JSON.parse(await this.plane.kubectl(args))
-    const own = items.filter(({ metadata }) => (metadata.namespace ?? metadata.name) === this.namespace)
+    const lists = await Promise.all(
+      collections.map(async (path) => {
+        const url = `${this.plane.address}${path.replace('*', this.namespace)}?labelSelector=tier%3Dshop`
+        const { apiVersion, kind, items } = await this.#request(url)
+        return items.map((item) => ({ apiVersion, kind: kind.replace(/List$/, ''), ...item }))
+      }),
+    )
+    const own = lists.flat().filter(({ metadata }) => (metadata.namespace ?? metadata.name) === this.namespace)
     return new Map(own.map((object) => [titleOf(object), fieldsOf(object)]))
   }
 
   async #plainKeys(): Promise<ClusterState> {
-    const { kvs = [] } = await this.#get(`/config/${this.namespace}/`, '--prefix')
+    const { kvs = [] } = await this.#get(`/config/${this.namespace}/`, {
+      range_end: btoa(`/config/${this.namespace}0`),
+    })
     return new Map(kvs.map(({ key, value }) => [atob(key), new Map([['value', atob(value)]])]))
   }
 
@@ -208,23 +238,26 @@ export class ReleaseDriver {
     return BigInt((await this.#get('none')).header.revision)
   }
 
-  async #get(...args: string[]) {
-    return JSON.parse(await this.plane.etcd.etcdctl('get', ...args, '-w', 'json'))
+  #get(key: string, options: object = {}) {
+    return this.#request(`${this.plane.etcd.endpoints[0]}/v3/kv/range`, { key: btoa(key), ...options })
   }
 
-  /** Finds the first write after `from`. The newest one can be a controller's response to it. */
-  async #firstWrite(key: string, from: bigint): Promise<string> {
-    const { header, kvs } = await this.#get(key, '--keys-only')
-    if (kvs === undefined) {
-      let revision = BigInt(header.revision)
-      while ((await this.#get(key, '--keys-only', `--rev=${revision - 1n}`)).kvs === undefined) revision--
-      return String(revision)
-    }
-    let revision = BigInt(kvs[0].mod_revision)
-    for (;;) {
-      const earlier = (await this.#get(key, '--keys-only', `--rev=${revision - 1n}`)).kvs?.[0].mod_revision ?? 0
-      if (earlier <= from) return String(revision)
-      revision = BigInt(earlier)
+  /** Reads go over HTTPS, because starting kubectl or etcdctl for each would take most of the test's time. */
+  async #request(url: string, body?: object) {
+    const ca = this.plane.etcd.certificates?.ca
+    const options = body ? { method: 'POST' } : { headers: { authorization: `Bearer token-of-${people[0]}` } }
+    const sent = request(url, { ca, ...options }).end(body && JSON.stringify(body))
+    const [response] = await once(sent, 'response')
+    if (response.statusCode !== 200) throw new Error(`${url}: ${await text(response)}`)
+    return JSON.parse(await text(response))
+  }
+
+  /** The revision since which a key's value, or its absence, has passed a test. Controllers write it too. */
+  async #since(key: string, isWanted: (value: string | undefined) => boolean): Promise<string> {
+    for (let revision = await this.revision(); ; revision--) {
+      const [found] = (await this.#get(key, { revision: String(revision) })).kvs ?? []
+      if (!isWanted(found && atob(found.value))) return String(revision + 1n)
+      if (found !== undefined) revision = BigInt(found.mod_revision)
     }
   }
 

@@ -31,6 +31,8 @@ export const choices = {
   memory: ['128Mi', '256Mi', undefined],
   logLevel: ['info', 'debug'],
   feature: ['on', undefined],
+  probe: ['/ready', undefined],
+  scrape: ['true', undefined],
   sidecar: ['proxy:1', undefined],
   workerImage: ['worker:1', 'worker:2'],
   targetPort: [8080, 9090, undefined],
@@ -51,22 +53,27 @@ export function manifestsOf(namespace: string, values: Values): object[] {
     metadata: { name, namespace, labels: { tier: 'shop' } },
     ...content,
   })
+  const annotations = values.scrape && { scrape: values.scrape }
   const deployment = (name: string, replicas: number | undefined, ...containers: unknown[]) =>
     object('apps/v1', 'Deployment', name, {
       spec: {
         replicas,
         selector: { matchLabels: { app: name } },
-        template: { metadata: { labels: { app: name } }, spec: { containers: containers.filter(Boolean) } },
+        template: {
+          metadata: { labels: { app: name }, annotations },
+          spec: { containers: containers.filter(Boolean) },
+        },
       },
     })
-  const { memory, feature, sidecar, extra } = values
+  const { memory, probe, feature, sidecar, extra } = values
   const env = [{ name: 'LOG', value: values.logLevel }, ...(feature ? [{ name: 'FEATURE', value: feature }] : [])]
   const resources = memory && { limits: { memory }, requests: { memory: '64Mi' } }
+  const readinessProbe = probe && { httpGet: { path: probe, port: 8080 } }
   const all = [
     deployment(
       'web',
       values.replicas,
-      { name: 'app', image: `web:${values.build}`, env, resources },
+      { name: 'app', image: `web:${values.build}`, env, resources, readinessProbe },
       sidecar && { name: 'proxy', image: sidecar },
     ),
     deployment('worker', 2, { name: 'app', image: values.workerImage, env: [{ name: 'QUEUE', value: 'orders' }] }),
@@ -138,6 +145,7 @@ export const editableFields: readonly EditableField[] = [
     (image) => ({ image }),
   ),
   variable('worker', 'DEBUG', text),
+  atPath('Deployment/worker', 'spec.template.metadata.annotations.ticket', text),
   editable(
     'Service/web',
     'spec.ports[80].targetPort',
