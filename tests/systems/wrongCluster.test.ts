@@ -106,7 +106,8 @@ async function stateOf({ etcd }: ControlPlane): Promise<string[]> {
 
 /** Runs the commands in a text. A guarded one must first fail without its variable, and with an empty one. */
 async function follow(text: string, count: number) {
-  const commands = text.match(/\b(?:kubectl -|helm -|env -u |sh \S+ -).*?(?= {3}| \[ETCDCTL|; |$)/gm) ?? []
+  const commands =
+    text.match(/^(?:if \[|owners=).*|\b(?:kubectl -|helm -|env -u |sh \S+ -).*?(?= {3}| \[ETCDCTL|; |$)/gm) ?? []
   expect(commands, text).toHaveLength(count)
   const before = await stateOf(staging)
   for (const command of commands) {

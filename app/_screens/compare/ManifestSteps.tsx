@@ -17,6 +17,7 @@ import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
 import { AdviceList } from './AdviceList'
 import { CredentialOffer, CredentialSwitch } from './CredentialSteps'
+import { HelmNotes } from './HelmNotes'
 import { PatchSteps } from './PatchSteps'
 import { Steps } from './Steps'
 
@@ -91,6 +92,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
         </p>
       )}
       <AdviceList label="Warnings" advice={advice} />
+      {plan.helm && <HelmNotes helm={plan.helm} />}
       {!isOffered && (plan.sealed || unsealing.opened) && (
         <CredentialSwitch unsealing={unsealing} onLeaveOut={() => setDeclined(true)} />
       )}
@@ -128,7 +130,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
         />
       ))}
       {!isOffered && notes !== undefined && notes.length > 0 && <pre>{notes.join('\n')}</pre>}
-      {truncated && <p>The preview is incomplete. Read the file for the other objects.</p>}
+      {truncated && <p>The preview is incomplete.{file && ' Read the file for the other objects.'}</p>}
       {!isOffered && unchanged > 0 && (
         <p className="mid">
           {objects.length === 0 && !truncated

@@ -2,6 +2,7 @@ import { basename } from 'node:path'
 import { AppError, badRequest } from '../../core/errors'
 import { contextNote, endpointNote } from '../../format/clusterCommands'
 import { simplifiedDiffNote } from '../../format/diffNotes'
+import { keptEditLines, keptHeading, unknownHeading, unknownLines } from '../../format/helmPreview'
 import { isFileOptional } from '../../format/isFileOptional'
 import { noPatchText, patchConflictText } from '../../format/patchConflict'
 import { plural } from '../../format/units'
@@ -87,7 +88,7 @@ export const rollback = queryCommand(
       : null
     const response = opened ?? plain
     if (opened !== null) terminal.note(unsealedNote)
-    const { file, commands, objects, advice, truncated, patch, commandTarget, notes } = response
+    const { file, commands, objects, advice, truncated, patch, commandTarget, notes, helm } = response
     const isPlain = notes !== undefined
     const hasConflict =
       more.patch && patch ? patch.conflicts.length > 0 : advice.some(({ kind }) => kind === 'conflict')
@@ -121,7 +122,14 @@ export const rollback = queryCommand(
     await terminal.write(colorizeDiff(visibleLines(objects.map(({ unified }) => unified).join('')), terminal.paint))
     for (const note of notes ?? []) await terminal.write(visibleLines(`${note}\n`))
     if (objects.some(({ simplified }) => simplified)) terminal.note(simplifiedDiffNote)
-    if (truncated) terminal.note('The diff is incomplete. Read the file for the other objects.')
+    if (truncated) terminal.note(`The diff is incomplete.${file ? ' Read the file for the other objects.' : ''}`)
+    const list = (heading: string, lines: readonly string[]) => {
+      if (lines.length > 0) terminal.note(visibleLines([`${heading}:`, ...lines].join('\n  ')))
+    }
+    if (helm) {
+      list(keptHeading, keptEditLines(helm))
+      list(unknownHeading, unknownLines(helm))
+    }
     for (const { kind, text } of advice)
       if (kind === 'conflict') reportConflict(text)
       else terminal.note(visibleLines(`Warning: ${text}`))

@@ -47,6 +47,50 @@ const advice = z.object({
 })
 export type RollbackAdvice = z.infer<typeof advice>
 
+const objectTitle = z.string().describe('The kind, namespace and name, as in `objects`.')
+const fieldPath = z
+  .string()
+  .nullable()
+  .describe(
+    'A path such as `spec.template.spec.containers[app].image`, with all that is below it. Null for the whole object.',
+  )
+
+const helmPreview = z.object({
+  name: z.string(),
+  namespace: z.string(),
+  version: z.number().int().describe('The newest revision of the release. The command fails if that has changed.'),
+  target: z.number().int().describe('The revision to which Helm returns.'),
+  isServerSide: z.boolean().describe('Whether Helm uses server-side apply instead of a client-side patch.'),
+  edits: z
+    .array(
+      z.object({
+        object: objectTitle,
+        field: fieldPath,
+        outcome: z.enum(['overwritten', 'kept', 'unknown']),
+        author: z.string().nullable().describe('The user, or else the field manager.'),
+        revision: int64.nullable().describe('Null if the edit itself is not recorded.'),
+      }),
+    )
+    .describe('The edits and deletions by others than Helm that are in effect, and what the rollback does to each.'),
+  unknown: z
+    .array(
+      z.object({
+        object: objectTitle.nullable().describe('The kind, namespace and name. Null for the whole release.'),
+        field: fieldPath,
+        reason: z
+          .enum([
+            ...(['default', 'edited', 'failed', 'parent', 'server', 'unrecorded'] as const),
+            ...(['secret', 'owners', 'membership', 'retention'] as const),
+            ...(['hooks', 'no-target', 'late-start', 'other-namespaces', 'not-visible', 'limit'] as const),
+          ])
+          .describe('The rollback guide describes each reason.'),
+        text: z.string(),
+      }),
+    )
+    .describe('What Helm may change although `objects` does not show it.'),
+})
+export type HelmPreview = z.infer<typeof helmPreview>
+
 const hasCredentials = z.boolean().optional().describe('True if it contains credentials. Its name and text say so too.')
 
 export const rollbackResponse = z.object({
@@ -93,6 +137,7 @@ export const rollbackResponse = z.object({
     .optional()
     .describe('Present only for a plain key. What its transaction does or leaves out.'),
   advice: z.array(advice).describe('What to know first, such as a GitOps tool that would undo the rollback.'),
+  helm: helmPreview.optional().describe('Present if Helm rolls back a release.'),
   patch: z
     .object({
       revision: int64,

@@ -1,14 +1,9 @@
-import { commandTargetOf, type FreshnessInput, type InputOf, type RollbackResponse } from '../../contract'
+import { commandTargetOf, type InputOf, type RollbackResponse } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { isEqualJson } from '../../core/json/isEqualJson'
 import { keyIfGiven, keyRange } from '../../core/text/keyBytes'
-import { printYaml } from '../../core/text/printYaml'
 import { readObjectChange } from '../../explain/lastBreak'
-import type { ObjectHistory } from '../../explain/objectHistory'
-import { lastDeployed, releaseIn } from '../../explain/rules/release'
-import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
-import { withBinaryDescribed } from '../../format/binaryData'
 import { type ContextTarget, kubectl } from '../../format/clusterCommands'
 import { credentialsNotice, fileNameOf } from '../../format/credentialFiles'
 import { latestLabel, outdatedWarnings } from '../../format/outdated'
@@ -22,15 +17,12 @@ import { prunedAt } from '../../history/common/pruned'
 import { manifestOf, recordedObject } from '../../history/common/recordedObject'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import { withStoredKey } from '../../history/common/storedKey'
-import { helmTargetOf } from '../../history/restore/canRollBack'
 import { deleteCommandOf, deletionOf, uidOf } from '../../history/restore/deleteCommand'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import { needsRecreation } from '../../kubernetes/restore/immutableFields'
 import { keepRedacted } from '../../kubernetes/restore/keepRedacted'
-import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { deletionRequestOf } from '../audit/deletionRequestOf'
@@ -41,18 +33,19 @@ import { epochHistory } from './epochHistory'
 import { comment } from './exportLines'
 import { exportSourceOf, fileStem } from './exportSource'
 import { type ExportTarget, latestRowOf, latestStateOf } from './exportTarget'
+import { helmRollback } from './helm/helmRollback'
 import { partsHaveCredentials } from './openedCredentials'
 import { overwriteWarnings } from './overwriteWarnings'
 import { plainKeyRollback } from './plainKeyRollback'
 import { nothingToApply, type Plan, type Preview } from './plan'
 import { prefixOfInstances } from './prerequisites'
+import { inputOf, previewOf } from './previewOf'
 import { pinnedTextOf, plainTextOf, restorePieces, waitCommandOf } from './restoreFile'
 import { scalingWarnings } from './scalingWarnings'
 import { discardedEdits, editsAfter, patchFor } from './singleChange'
 import {
   adviceOf,
   conflictAdvice,
-  helmCommandOf,
   leftOutAdvice,
   operationAdvice,
   restartWarnings,
@@ -76,7 +69,8 @@ export async function rollback(given: Scope, typed: Input): Promise<RollbackResp
   const scope = await unsealedIfAsked(given, cluster, 'Rollback', input)
   const key = keyIfGiven(input)
   const plan = (key && (await plainKeyRollback(scope, cluster, key, input))) ?? (await prepare(scope, cluster, input))
-  const { rewrites = [], patch, noPatchReason, unchanged, truncated, objects, related, transaction, notes } = plan
+  const { patch, noPatchReason, unchanged, truncated, objects, related, transaction, notes, helm } = plan
+  const rewrites = plan.releaseRewrites ?? plan.rewrites ?? []
   const found = { objects, unchanged, truncated, noPatchReason, ...checkedCommands(plan, cluster) }
   const status = { freshness: freshnessOf(cluster, scope.nowMs) }
   const parsed =
@@ -96,6 +90,7 @@ export async function rollback(given: Scope, typed: Input): Promise<RollbackResp
     ...(related && { related }),
     ...(transaction && { transaction }),
     ...(notes && { notes }),
+    ...(helm && { helm }),
     ...((plan.sealed || advice.some(({ kind }) => kind === 'sealed')) && { sealed: true }),
     commandTarget: commandTargetOf(cluster),
     objects: found.objects.map((one) => withDiff(one, latestLabel(status, one.input))),
@@ -310,57 +305,6 @@ async function contentsOf({ reader }: Scope, cluster: ClusterRow, { key, resourc
   return any === undefined ? null : { namespace: name }
 }
 
-/** Defers to Helm for a change that Helm made. Null for other changes, and if only a manifest can undo it. */
-async function helmRollback(
-  scope: Scope,
-  history: ObjectHistory,
-  change: ObjectChange,
-  writes: readonly ObjectChange[],
-): Promise<Plan | null> {
-  const release = await helmTargetOf(history, change)
-  if (release === null) return null
-  const { name, version, target } = release
-  const command = await helmCommandOf(history, change, writes)
-  if (command === null) {
-    const warning = `Helm release ${name} has no deployed revision before ${version}. Uninstall or upgrade it.`
-    return releaseIn(change.row) === null ? null : { ...nothingToApply, advice: adviceOf('helm', warning) }
-  }
-  const edits = firstWrites(writes)
-  if ((await Promise.all(edits.map((one) => isReverted(history, one)))).every(Boolean))
-    return { ...nothingToApply, unchanged: edits.length, advice: [] }
-  const now = history.now.revision
-  const stored = edits.filter(({ row }) => row.resource !== 'secrets' && (row.fingerprint === null || row.isSealed))
-  const live = await Promise.all(stored.map(async ({ key }) => (await history.at(key, now))?.object ?? null))
-  const objects = stored.map(({ row, before }, index) =>
-    previewOf(
-      scope,
-      row,
-      live[index] ?? null,
-      before && (restorableObject(before.object, live[index] ?? null)?.object ?? null),
-    ),
-  )
-  const newest = (await lastDeployed(history, { ...release, version: Number.POSITIVE_INFINITY }, now)) ?? version
-  return {
-    ...nothingToApply,
-    commands: [command],
-    objects: objects.filter(({ before, after }) => before !== after).slice(0, maxObjects),
-    advice: [
-      ...adviceOf(
-        'helm',
-        `Helm restores all of revision ${target} of release ${name}, including fields that were since edited by hand. ${objects.length === 0 ? 'There is no preview.' : 'The preview is an estimate.'}`,
-      ),
-      ...(newest > version
-        ? adviceOf('later-changes', `The rollback also reverts the later revisions, up to ${newest}.`)
-        : []),
-      ...(await overwriteWarnings(
-        scope,
-        history.cluster,
-        live.filter((one) => one !== null),
-      )),
-    ],
-  }
-}
-
 async function undoCreation(scope: Scope, cluster: ClusterRow, change: ChangeRow): Promise<Plan> {
   const title = titleOf(change)
   const manual = (text: string) => ({ ...nothingToApply, advice: adviceOf('manual', text) })
@@ -552,27 +496,6 @@ function hasCommand(written: Written, target: ContextTarget): boolean {
   if (!isInFile) return isExisting && revertOf(written, target) !== null
   // A finalizer would keep the name taken after the deletion, so the object could not be created again.
   return isExisting || live === null || metadataOf(live).finalizers === undefined
-}
-
-type Identity = Pick<ChangeRow, 'resource' | 'namespace'>
-
-const inputOf = ({ resource, namespace }: Identity): FreshnessInput =>
-  resource === null ? 'objects' : { resources: [resource], namespace }
-
-function previewOf(
-  { hideOpened }: Scope,
-  row: Identity,
-  live: JsonObject | null,
-  document: JsonObject | null,
-): Preview {
-  const object = document ?? live ?? {}
-  const name = ['namespace', 'name'].flatMap((field) => textAt(metadataOf(object), field) ?? []).join('/')
-  const title = `${textAt(object, 'kind')} ${name}`
-  const print = (one: JsonObject | null) =>
-    one === null ? '' : printYaml(withBinaryDescribed(hideOpened?.object(one) ?? one))
-  const [before, after] = [print(live && manifestOf(live)), print(document)]
-  const action = document === null ? 'delete' : live === null ? 'create' : 'replace'
-  return { title, action, before, after, input: inputOf(row) }
 }
 
 function withDiff({ input: _input, ...preview }: Preview, latest: string): RollbackResponse['objects'][number] {

@@ -5,7 +5,7 @@ import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
 import { operationOf, writerOf } from '../../explain/operation'
 import { workloadResources } from '../../explain/ownership'
 import type { ObjectChange } from '../../explain/version'
-import { helm, kubectl } from '../../format/clusterCommands'
+import { kubectl } from '../../format/clusterCommands'
 import { kindLabelOfResource } from '../../format/kindLabel'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
@@ -13,7 +13,7 @@ import { operationAround } from '../../history/changes/operationAround'
 import type { Scope } from '../../history/common/scope'
 import { helmTargetOf } from '../../history/restore/canRollBack'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { isSame, labelsOf, objectIn, objectsIn } from '../../kubernetes/dependencies/paths'
+import { isSame, labelsOf, objectsIn } from '../../kubernetes/dependencies/paths'
 import { entriesOf, podSpecOf, referencesOf, templateOf } from '../../kubernetes/dependencies/podSpec'
 import { isSyncManager } from '../../kubernetes/dependencies/syncs'
 import { keepRedacted } from '../../kubernetes/restore/keepRedacted'
@@ -30,33 +30,16 @@ export const isAppliedByHelm = (object: JsonObject | null | undefined): boolean 
     ({ manager, operation }) => manager === 'helm' && operation === 'Apply',
   )
 
-/** Returns the `helm rollback` command that undoes a change with its operation's `writes`, or null if there is none. */
-export async function helmCommandOf(history: ObjectHistory, change: ObjectChange, writes: readonly ObjectChange[]) {
-  const release = await helmTargetOf(history, change)
-  if (release?.target == null) return null
-  const { name, namespace, target } = release
-  const now = history.now.revision
-  const written = await Promise.all(writes.map(({ key }) => history.at(key, now)))
-  const workloads = await Promise.all(workloadResources.map((one) => history.all(one, namespace, now)))
-  const members = workloads
-    .flat()
-    .filter(({ object }) => objectIn(object, 'metadata.annotations')['meta.helm.sh/release-name'] === name)
-  const isForced = [...written, ...members].some((one) => isAppliedByHelm(one?.object))
-  const flags = ['-n', namespace, isForced ? '--force-conflicts' : []]
-  return sh`${helm(commandTargetOf(history.cluster))} rollback ${name} ${String(target)} ${flags}`.text
-}
-
 /** Says how to undo the whole operation of a change, for a patch or a manifest that covers only its object. */
 export async function operationAdvice(
   scope: Scope,
   history: ObjectHistory,
   change: ObjectChange,
 ): Promise<RollbackAdvice[]> {
-  const writes = await operationOf(history, change)
-  const command = await helmCommandOf(history, change, writes)
-  if (command !== null)
-    return adviceOf('helm', `Helm made this change. To undo it for the whole release instead, run: ${command}`)
-  return leftOutAdvice(await undoneOperation(scope, history, change), [change])
+  const release = await helmTargetOf(history, change)
+  if (release?.target == null) return leftOutAdvice(await undoneOperation(scope, history, change), [change])
+  const text = `Helm made this change. To roll back the whole release ${release.name} instead, undo revision ${change.revision} without a patch.`
+  return adviceOf('helm', text)
 }
 
 const maxNamedObjects = 5

@@ -87,7 +87,9 @@ it('returns to the revision before a failed upgrade and its retry', async () => 
   await upgrade('retried', '2 --force-conflicts')
   await run('kubectl scale deploy/retried --replicas=3')
   const { commands, objects } = await rollBack('cm/retried')
-  expect(commands).toEqual(['helm --kube-context test rollback retried 1 -n default --force-conflicts'])
+  expect(commands).toEqual([
+    expect.stringContaining(' rollback retried 1 -n default --server-side=true --force-conflicts;'),
+  ])
   expect(objects.map(({ title }) => title)).toEqual(['ConfigMap default/retried', 'Deployment default/retried'])
   expect(await stateOf('retried')).toBe('1,app:1')
   await upgrade('retried', '3')
@@ -121,14 +123,14 @@ it('undoes everything that one kubectl command applied', async () => {
   expect(await stateOf('plain')).toBe('1,app:1')
 })
 
-it('names the Helm rollback and the restart beside a patch for one object of an upgrade', async () => {
+it('names the whole release and the restart beside a patch for one object of an upgrade', async () => {
   await upgrade('whole', '1')
   await upgrade('whole', '2')
-  const { commands, advice, patch } = await rollBack('cm/whole')
+  const { advice, patch } = await rollBack('cm/whole')
   expect(await stateOf('whole')).toBe('1,app:1')
   expect(patch.advice).toContainEqual({
     kind: 'helm',
-    text: expect.stringContaining(commands[0]),
+    text: expect.stringContaining(`release whole instead, undo revision ${patch.revision}`),
   })
   // Helm also reverts the Pod template, which restarts the Pods. The patch does not.
   expect([advice, patch.advice].map((list) => list.some(({ kind }) => kind === 'restart'))).toEqual([false, true])

@@ -228,7 +228,7 @@ describe('the rollback of a change', () => {
     ])
     const { commands } = await prepare({ key: `/registry/secrets/shop/${name}`, undo: '1' })
     expect(commands).toEqual([
-      expect.stringMatching(/^helm --kube-context \S+CONTEXT_OF_prod\S+ rollback till 2 -n shop$/),
+      expect.stringMatching(/ = 1 \]; then helm --kube-context \S+CONTEXT_OF_prod\S+ rollback till 2 -n shop;/),
     ])
   })
 
