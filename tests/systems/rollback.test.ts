@@ -53,7 +53,7 @@ async function prepare(...args: string[]) {
   await settle()
   const { code, out, err } = await runCli(['rollback', ...args], { env: { DATABASE_URL: etcd.databaseUrl } })
   expect(code, err).toBe(0)
-  return { out, err, commands: out.match(/^kubectl .*/gm) ?? [] }
+  return { out, err, commands: out.match(/^(kubectl |owners=).*/gm) ?? [] }
 }
 
 function run(command: string, kubeconfig = plane.kubeconfig): Promise<{ code?: number; stderr: string }> {

@@ -55,6 +55,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
   const targetNote = commandTarget && (notes ? endpointNote : contextNote)(commandTarget)
   const isPatchSame = (isUndo || patch?.isLatest === true) && file !== null && objects.length === 1
   const isOptional = isFileOptional({ file, commands })
+  const isPatched = commands.some((command) => command.includes(' --type=json '))
   const hasConflict = advice.some(({ kind }) => kind === 'conflict')
   // A patch is only missed if the rollback discards later changes, or leaves the object out.
   const isPatchMissed =
@@ -117,7 +118,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
           </Button>
         </p>
       )}
-      {offersPatch && patch && !(isPatchSame && isOptional) && (
+      {offersPatch && patch && !(isPatchSame && isPatched) && (
         <PatchSteps hasSameResult={isPatchSame} patch={patch} targetNote={targetNote} />
       )}
       {offersPatch && isPatchMissed && <p className="mid">{noPatchText(noPatchReason)}</p>}

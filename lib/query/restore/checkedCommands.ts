@@ -2,7 +2,7 @@ import { commandTargetOf, type RollbackAdvice, type RollbackResponse } from '../
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { yamlSafeJson } from '../../core/text/printYaml'
 import { type ContextTarget, kubectl } from '../../format/clusterCommands'
-import { sh } from '../../format/shellQuote'
+import { operands, sh } from '../../format/shellQuote'
 import { manifestOf } from '../../history/common/recordedObject'
 import { deleteBeforeCreationOf } from '../../history/restore/deleteCommand'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
@@ -22,7 +22,7 @@ import { adviceOf, isAppliedByHelm } from './undoAdvice'
 /** Larger rollbacks are applied from their file, because nobody could review or paste their commands. */
 const maxPatchedObjects = 20
 const maxPatchBytes = 16_000
-/** For an object that the file cannot restore. Linux accepts 128 KiB in one argument. */
+/** For an object that the file cannot restore, and for a patch that is read from the file. Linux accepts 128 KiB in one argument. */
 const maxOnlyPatchBytes = 100_000
 
 /** An object that the rollback reverts or re-creates. */
@@ -62,20 +62,35 @@ export function checkedCommands(
   const patched = existing.filter((object) => !isPinned || !inFile.includes(object))
   const created = written.filter(({ isExisting }) => !isExisting)
   const deletions = created.flatMap(({ live }) => (live ? deleteBeforeCreationOf(live, file.name, target) : []))
+  const text = isPinned ? pinnedText : file.text
   const handovers = new Map(
     written
       .filter(({ recorded }) => isAppliedByHelm(recorded))
-      .map((object) => [object, isPinned && !patched.includes(object) ? null : handoverOf(object, target)]),
+      .map((object, at) => {
+        // A file that is downloaded separately has no place for the patch.
+        const json = text === null || (isPinned && !patched.includes(object)) ? null : handoverOf(object)
+        return [object, json === null ? null : { json, marker: `#owners-${at + 1} ` }]
+      }),
   )
+  const lines = [...handovers.values()].flatMap((one) => (one === null ? [] : `${one.marker}${one.json}\n`))
+  const withHandover = (object: Written, revert: string | null | undefined) => {
+    const handover = handovers.get(object)
+    if (!handover) return revert ?? []
+    // The file is read first, so that nothing is written without it.
+    const read = sh`owners=$(sed -n ${`s/^${handover.marker}//p`} ${operands(file.name)})`
+    return [read, ...(revert ? [revert] : []), sh`${patchCommandOf(object.document, target)} -p "$owners"`].join(' && ')
+  }
   return {
-    file: isPinned
-      ? { ...file, text: pinnedText, exportQuery: { ...file.exportQuery, pinned: previewPointOf(cluster) } }
-      : file,
+    file: {
+      ...file,
+      text: lines.length === 0 ? text : `${text}${handoverHeading}${lines.join('')}`,
+      ...(isPinned && { exportQuery: { ...file.exportQuery, pinned: previewPointOf(cluster) } }),
+    },
     commands: [
-      ...patched.map((object) => [reverts.get(object), handovers.get(object)].filter(Boolean).join(' && ')),
+      ...patched.flatMap((object) => withHandover(object, reverts.get(object))),
       ...deletions,
       ...commands.filter((command) => isPinned || command !== replaceCommandOf(file.name, target)),
-      ...created.flatMap((object) => handovers.get(object) ?? []),
+      ...created.flatMap((object) => withHandover(object, null)),
     ],
     advice: [
       ...advice,
@@ -93,9 +108,11 @@ const pinnedWarning =
   'After a conflict, prepare the rollback again.'
 const forceWarning = 'Run the next Helm upgrade with --force-conflicts.'
 const handoverWarning =
-  'The patch of managedFields returns the fields to Helm. It fails after another edit. Without it, the next upgrade fails with a conflict.'
+  'A patch of managedFields, at the end of the file, returns the fields to Helm. It fails after another edit. Without it, the next upgrade fails with a conflict.'
+/** No recorded text can imitate such a line, because every other comment has a space after its `#`. */
+const handoverHeading = '# The commands read these patches of managedFields, which return the fields to Helm.\n'
 
-function handoverAdvice(handovers: readonly (string | null)[]): RollbackAdvice[] {
+function handoverAdvice(handovers: readonly (object | null)[]): RollbackAdvice[] {
   return handovers.length === 0 ? [] : adviceOf('manifest', handovers.includes(null) ? forceWarning : handoverWarning)
 }
 
@@ -108,15 +125,16 @@ export function revertOf({ live, recorded, document, isInFile }: Written, target
   // The handover cannot test these parts. They become a test of the object's version here, just before it.
   const untestable = isAppliedByHelm(recorded) ? contentTests(recorded, document).filter(isIncomplete) : []
   const all: PatchOperation[] = [{ op: 'test', path: '/metadata/uid', value: uid }, ...untestable, ...operations]
-  return inlinePatchOf(live, all, target, isInFile ? maxPatchBytes : maxOnlyPatchBytes)
+  const json = patchText(live, all, isInFile ? maxPatchBytes : maxOnlyPatchBytes)
+  return json === null ? null : sh`${patchCommandOf(live, target)} -p ${json}`.text
 }
 
 /** kubectl becomes the owner of the fields that it writes, so a second write restores the recorded owners. */
-function handoverOf({ isExisting, recorded, document }: Written, target: ContextTarget): string | null {
+function handoverOf({ isExisting, recorded, document }: Written): string | null {
   const handover = { op: 'add', path: '/metadata/managedFields', value: metadataOf(recorded).managedFields } as const
   if (isExisting) {
     const testable = contentTests(recorded, document).filter((test) => !isIncomplete(test))
-    return inlinePatchOf(document, [...testable, handover], target)
+    return patchText(document, [...testable, handover], maxOnlyPatchBytes)
   }
   const release = textAt(objectAt(metadataOf(document), 'annotations'), 'meta.helm.sh/release-name')
   if (release === null) return null
@@ -126,7 +144,7 @@ function handoverOf({ isExisting, recorded, document }: Written, target: Context
     // Entries of server-side apply come first.
     { op: 'test', path: '/metadata/managedFields/0/operation', value: 'Update' },
   ]
-  return inlinePatchOf(document, [...tests, handover], target)
+  return patchText(document, [...tests, handover], maxOnlyPatchBytes)
 }
 
 /** The recorded owners fit only the recorded content. Helm would overwrite a later edit that it was made the owner of. */
@@ -147,18 +165,12 @@ function contentTests(recorded: JsonObject, document: JsonObject): PatchOperatio
   ]
 }
 
-function inlinePatchOf(
-  object: JsonObject,
-  wanted: readonly PatchOperation[],
-  target: ContextTarget,
-  maxBytes = maxPatchBytes,
-) {
+function patchText(object: JsonObject, wanted: readonly PatchOperation[], maxBytes: number): string | null {
   const operations = applicablePatch(wanted, object)
   // kubectl reads a patch as YAML. The other escapes keep the command printable and within plain quotes.
   const json = yamlSafeJson(stringifyExactJson(operations)).replace(
     /[`\u00a0\p{Bidi_Control}]/gu,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )
-  if (Buffer.byteLength(json) > maxBytes || obstacleOfPatch(operations) !== null) return null
-  return sh`${patchCommandOf(object, target)} -p ${json}`.text
+  return Buffer.byteLength(json) > maxBytes || obstacleOfPatch(operations) !== null ? null : json
 }
