@@ -8,11 +8,15 @@ import { managersOf } from '../../kubernetes/describe/managedFields'
 import type { ClusterRow } from '../../store/store'
 import { namedObjectAt } from '../delivery/namedObject'
 
-/** Names the controllers and tools that manage these objects, and that would therefore undo a rollback. */
+/**
+ * Names the controllers and tools that manage these objects, and that would therefore undo a rollback. `asCharted` are
+ * those of them that the rollback returns to the values of their Helm chart.
+ */
 export async function overwriteWarnings(
   scope: Scope,
   cluster: ClusterRow,
   objects: readonly JsonObject[],
+  asCharted: readonly JsonObject[] = [],
 ): Promise<RollbackAdvice[]> {
   const now = cluster.epochs.at(-1)
   const definitions = new Map<string, JsonObject | null>()
@@ -39,7 +43,7 @@ export async function overwriteWarnings(
     const release = annotations['meta.helm.sh/release-name']
     if (source !== null && (!source.isGuessed || definition !== null || isWriter))
       warnings.add(gitopsWarning(source, objectAt(definition ?? {}, 'spec')))
-    else if (release !== undefined)
+    else if (release !== undefined && !asCharted.includes(object))
       warnings.add(`The next upgrade of Helm release ${release} may undo this rollback. Fix its chart or values too.`)
   }
   return [...warnings].map((text) => ({ kind: 'overwrite', text }))

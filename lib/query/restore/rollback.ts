@@ -34,6 +34,7 @@ import { comment } from './exportLines'
 import { exportSourceOf, fileStem } from './exportSource'
 import { type ExportTarget, latestRowOf, latestStateOf } from './exportTarget'
 import { helmRollback } from './helm/helmRollback'
+import { returningToChart } from './helm/returningToChart'
 import { partsHaveCredentials } from './openedCredentials'
 import { overwriteWarnings } from './overwriteWarnings'
 import { plainKeyRollback } from './plainKeyRollback'
@@ -410,6 +411,7 @@ async function restore(
           scope,
           cluster,
           changed.map(({ live, recorded }) => live ?? recorded),
+          await returningToChart(scope, cluster, changed),
         )
       ).slice(0, maxNotes),
       ...adviceOf(

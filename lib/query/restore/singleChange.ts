@@ -15,6 +15,7 @@ import type { Scope } from '../../history/common/scope'
 import { changeOfObject } from '../../kubernetes/describe/objectChange'
 import { applicablePatch } from '../../kubernetes/restore/applicablePatch'
 import { mayReclaimVolume } from '../../kubernetes/restore/boundFields'
+import { restoresChartValues } from '../../kubernetes/restore/helm/restoresChartValues'
 import { needsRecreation } from '../../kubernetes/restore/immutableFields'
 import { obstacleOfPatch } from '../../kubernetes/restore/obstacles'
 import { undoPatch } from '../../kubernetes/restore/undoPatch'
@@ -118,7 +119,7 @@ export async function patchFor(
   const advice = [
     ...aboutOperation,
     ...(rows[0]?.isApproximate ? adviceOf('manifest', approximateUndoWarning) : []),
-    ...(await overwriteWarnings(scope, cluster, [live])),
+    ...(await overwriteWarnings(scope, cluster, [live], restoresChartValues(after, before) ? [live] : [])),
     ...(isAppliedByHelm(live) ? adviceOf('helm', helmConflictWarning) : []),
     // The patch leaves later edits alone, so only the fields of this change can need a restart.
     ...(await restartWarnings(epochHistory(scope, cluster, key), [{ row: change, live: after, restored: before }])),
