@@ -178,6 +178,7 @@ const folderOrders = {
     'workloads',
     'restore',
     'changes',
+    'drift',
     'explain',
     'problems',
     'analysis',

@@ -106,6 +106,7 @@ export const handlers = {
   releases: async () => withCaveats((await import('../query/delivery/releases')).releases),
   release: async () => withCaveats((await import('../query/delivery/release')).release),
   gitops: async () => (await import('../query/delivery/gitops')).gitops,
+  drift: async () => withCaveats((await import('../query/delivery/drift')).drift),
   workloads: async () => withCaveats((await import('../query/workloads/list')).workloads),
   workload: async () => withCaveats((await import('../query/workloads/detail')).workload),
   workloadSummary: async () => withCaveats((await import('../query/workloads/summary')).workloadSummary),

@@ -19,6 +19,7 @@ const mayGrow = {
   'A report lists up to 200 events, as its screen does': /^(\/api\/v1)?\/report whole/,
   'They read up to 10,000 or 20,000 changes': /^\/(authors |fights whole|(restore-preview|recovery) .*earlyRevision)/,
   'A search examines whole summary pages, until it has a page of matches': /(name|key)=\S*node-0 q=renew/,
+  "The first search for drift reads up to 200,000 of people's edits": /^\/drift$/,
   'They add up the whole range':
     /^(\/activity by=(key|prefix).* whole|\/clients whole|backtest of (all|writes)|\/retention\/preview)/,
   'Counts by user or key need each match':

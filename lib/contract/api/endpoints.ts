@@ -137,6 +137,7 @@ import {
 } from '../kubernetes/audit'
 import { pendingDeletion } from '../kubernetes/deletion'
 import { gitopsQuery, gitopsResponse, releaseQuery, releaseResponse, releasesResponse } from '../kubernetes/delivery'
+import { driftQuery, driftResponse } from '../kubernetes/drift'
 import { encryptionResponse } from '../kubernetes/encryption'
 import { effectsQuery, effectsResponse, explainQuery, explainResponse } from '../kubernetes/explanation'
 import { kindItem } from '../kubernetes/kind'
@@ -805,6 +806,14 @@ export const endpoints = {
     ),
   ),
   gitops: clusterEndpoint(routes.gitops, 'Get the Argo CD or Flux sync behind a change', gitopsQuery, gitopsResponse),
+  drift: readsHistory(
+    clusterEndpoint(
+      routes.drift,
+      'List the hand edits that are in effect on managed objects',
+      driftQuery,
+      driftResponse,
+    ),
+  ),
   workloads: readsHistory(
     clusterEndpoint(
       routes.workloads,

@@ -122,6 +122,7 @@ export const routes = {
   releases: { path: '/api/v1/clusters/{cluster}/releases', ...viewer },
   release: { path: '/api/v1/clusters/{cluster}/release', ...viewer },
   gitops: { path: '/api/v1/clusters/{cluster}/gitops', ...viewer },
+  drift: { path: '/api/v1/clusters/{cluster}/drift', ...viewer },
   workloads: { path: '/api/v1/clusters/{cluster}/workloads', ...viewer },
   workload: { path: '/api/v1/clusters/{cluster}/workloads/{kind}/{namespace}/{name}', ...viewer },
   workloadSummary: { path: '/api/v1/clusters/{cluster}/workload-summary', ...viewer },

@@ -211,6 +211,8 @@ describe('a caller limited to one namespace', () => {
       'changeTimes',
       'deletions',
       'fights',
+      // This is tested in history/drift.test.ts.
+      'drift',
       // The following endpoints are tested in workloads/health.test.ts.
       'releases',
       'release',

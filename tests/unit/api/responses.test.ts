@@ -138,6 +138,7 @@ describe('JSON endpoints', () => {
     ['fights', {}],
     ['releases', {}],
     ['gitops', { revision: '2' }],
+    ['drift', {}],
     ['encryption', {}],
     ['podConfig', {}],
     ['compare', { from: '2' }],
