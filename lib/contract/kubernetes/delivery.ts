@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { int64, time } from '../api/common'
 import { change } from '../history/change'
+import { driftSource, handEditOutcome } from './drift'
 import { rollout, workloadItem } from './workload'
 
 /** Schemas for changes deployed by Helm, Argo CD or Flux. */
@@ -89,10 +90,10 @@ export type SyncedRevision = z.infer<typeof syncedRevision>
 export const gitopsResponse = z.object({
   source: z
     .object({
-      tool: z.enum(['Argo CD', 'Flux']),
+      tool: driftSource.shape.tool,
       kind: z.string(),
       name: z.string(),
-      key: z.string().nullable().describe('Null if it is not in this cluster.'),
+      key: z.string().nullable().describe('Null for a Helm release, or if it is not in this cluster.'),
     })
     .nullable()
     .describe('What manages the changed object. Null if nothing does.'),
@@ -101,7 +102,7 @@ export const gitopsResponse = z.object({
     .nullable()
     .describe('The commit that was being synced. It is the head of the branch, and need not have touched this object.'),
   manual: z
-    .object({ revertedAt: time.nullable(), revertedRevision: int64.nullable() })
+    .object({ outcome: handEditOutcome, revertedAt: time.nullable(), revertedRevision: int64.nullable() })
     .nullable()
-    .describe('Set if another field manager changed the object.'),
+    .describe('Set for a hand edit of a managed object.'),
 })

@@ -4,7 +4,7 @@ import { timeOf } from '../../core/time/instant'
 import { keptValueAt } from '../../history/common/keptValue'
 import { recordedObject } from '../../history/common/recordedObject'
 import { clusterOf, type Scope } from '../../history/common/scope'
-import { structuralDiff } from '../../history/values/structuralDiff'
+import { type EditOutcome, outcomeOfEdit } from '../../history/drift/editOutcome'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, textAt } from '../../kubernetes/decode/fields'
 import {
@@ -16,25 +16,17 @@ import {
   syncSourceOf,
   toolManagers,
 } from '../../kubernetes/dependencies/syncs'
-import { compareFingerprints } from '../../kubernetes/redact/fingerprint'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { changedMetadata } from './changedMetadata'
 import { namedObjectAt } from './namedObject'
 
-/** Links a change to the Argo CD or Flux sync that made it, or marks it as made by someone else. */
+/** Links a change to the Argo CD or Flux sync that made it, or says what became of a hand edit. */
 
 type GitopsResult = ResponseOf<'gitops'>
 const unmanaged: GitopsResult = { source: null, sync: null, manual: null }
 /** A sync reports its result within this time after its last change. The time includes the sync's health checks. */
 const syncMs = 600_000
 const maxVersions = 50
-const controlPlane = /^(kube-controller-manager|kube-scheduler|kube-apiserver|kubelet|k3s)$/
-/** Writes by these other Argo and Flux controllers are not manual edits. Argo Rollouts, for one, sets selectors. */
-const toolControllers =
-  /^(notification|source|image-automation|image-reflector|rollouts|argocd-notifications|argocd-applicationset)-controller$/
-/** Users set these fields to request a sync, so a write to them does not count as an edit. */
-const syncRequest =
-  /^operation\b|^metadata\.annotations\["(reconcile\.fluxcd\.io\/\w+|argocd\.argoproj\.io\/refresh)"\]/
 
 export async function gitops(scope: Scope, input: InputOf<'gitops'>): Promise<GitopsResult> {
   const cluster = await clusterOf(scope, input.cluster)
@@ -52,34 +44,27 @@ export async function gitops(scope: Scope, input: InputOf<'gitops'>): Promise<Gi
   const { labels, annotations, isOwned } = await changedMetadata(scope, cluster, change)
   // An owned object is not attributed to a tool, because operators copy their labels and annotations to it.
   const found = isOwned ? null : syncSourceOf(change.name, labels, annotations)
+  const edit = await outcomeOfEdit(scope, cluster, change)
+  // Helm's own writes are shown as its operations, so only a hand edit names the release here.
+  if (edit !== null && (found === null || edit.source.tool === 'Helm')) {
+    const { tool, kind, name } = edit.source
+    return { source: { tool, kind, name, key: null }, sync: null, manual: manualOf(edit) }
+  }
   if (found === null) return unmanaged
   const history = new History(scope, cluster, change)
   const key = (await namedObjectAt(scope, cluster, change, found))?.key ?? null
   const isByTool = toolManagers[found.tool].test(change.manager ?? '')
-  if (found.isGuessed && key === null && !isByTool) return unmanaged
+  if (found.isGuessed && key === null && !isByTool && edit === null) return unmanaged
 
   const source = { tool: found.tool, kind: found.kind, name: found.name, key: key && textOfBytes(key) }
   if (isByTool) return { source, sync: key && (await history.sync(found, key)), manual: null }
-  // A deletion, or a write that only removes fields, has no field manager.
-  if (change.manager === null || change.op !== 'update' || controlPlane.test(change.manager))
-    return { ...unmanaged, source }
-  if (toolControllers.test(change.manager) || (await history.isSyncRequest())) return { ...unmanaged, source }
-  const revert = await history.revert(found)
-  return {
-    source,
-    sync: null,
-    manual: { revertedAt: revert && timeOf(revert.atMs), revertedRevision: revert && String(revert.revision) },
-  }
+  return { source, sync: null, manual: edit && manualOf(edit) }
 }
 
-const bookkeeping = /^(status|metadata\.(generation|managedFields|resourceVersion))\b|last-applied-configuration/
-const changedPaths = (before: unknown, after: unknown) =>
-  structuralDiff(before, after).flatMap(({ path }) => (bookkeeping.test(path) ? [] : path))
-
-/** Ensures that the annotations map exists, so that a diff reports the first added annotation by its name. */
-const withAnnotations = (object: JsonObject) => ({
-  ...object,
-  metadata: { annotations: {}, ...objectAt(object, 'metadata') },
+const manualOf = ({ outcome, revert }: EditOutcome): GitopsResult['manual'] => ({
+  outcome,
+  revertedAt: revert && timeOf(revert.atMs),
+  revertedRevision: revert && String(revert.revision),
 })
 
 /** The history around one change. */
@@ -90,17 +75,9 @@ class History {
     private readonly change: ChangeRow,
   ) {}
 
-  async isSyncRequest(): Promise<boolean> {
-    const { key, revision } = this.change
-    const [before, after] = [await this.#object(key, revision - 1n), await this.#object(key, revision)]
-    if (before === null || after === null) return false
-    const edited = changedPaths(withAnnotations(before), withAnnotations(after))
-    return edited.length > 0 && edited.every((path) => syncRequest.test(path))
-  }
-
   async sync(source: SyncSource, key: Uint8Array): Promise<GitopsResult['sync']> {
     const { revision, atMs } = this.change
-    const later = (await this.#after(key, false)).filter((row) => row.atMs <= atMs + syncMs)
+    const later = (await this.#after(key)).filter((row) => row.atMs <= atMs + syncMs)
     const versions = [revision, ...later.map((row) => row.revision)]
     for (const [index, version] of versions.entries()) {
       const object = await this.#object(key, version)
@@ -138,43 +115,9 @@ class History {
     return textAt(objectAt(found?.object ?? {}, 'spec'), 'url')
   }
 
-  /** Finds the first later write that restores the edited fields, or in which the GitOps tool overwrites them. */
-  async revert({ tool }: SyncSource): Promise<ChangeRow | null> {
-    const { key, revision, epoch } = this.change
-    const before = (await keptValueAt(this.scope.reader, this.cluster, epoch, key, revision - 1n)) ?? null
-    const [old, edit] = [before && recordedObject(before), await this.#object(key, revision)]
-    const edited = changedPaths(old, edit)
-    for (const row of await this.#after(key, true)) {
-      if (row.op === 'delete') return null
-      if (old === null) {
-        if (
-          before?.fingerprint &&
-          row.fingerprint &&
-          ['same', 'rewritten'].includes(compareFingerprints(before.fingerprint, row.fingerprint))
-        )
-          return row
-        continue
-      }
-      const later = await this.#object(key, row.revision)
-      const [sinceOld, sinceEdit] = [changedPaths(old, later), changedPaths(edit, later)]
-      const isByTool = toolManagers[tool].test(row.manager ?? '')
-      if (
-        edited.length > 0 &&
-        edited.every((path) => !sinceOld.includes(path) || (isByTool && sinceEdit.includes(path)))
-      )
-        return row
-    }
-    return null
-  }
-
-  #after(key: Uint8Array, onlyEdits: boolean): Promise<ChangeRow[]> {
+  #after(key: Uint8Array): Promise<ChangeRow[]> {
     const { epoch, revision } = this.change
-    const filter = {
-      epoch,
-      key,
-      fromRevision: revision + 1n,
-      ...(onlyEdits && { significances: ['spec', 'metadata'] as const }),
-    }
+    const filter = { epoch, key, fromRevision: revision + 1n }
     return this.scope.reader.changes(this.cluster, filter, { order: 'asc', limit: maxVersions, after: null })
   }
 

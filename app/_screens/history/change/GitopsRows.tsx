@@ -2,11 +2,11 @@
 
 import { useApi } from '@/app/_client/useApi'
 import { Time } from '@/app/_ui/Figures'
-import type { Change, SyncedRevision } from '@/lib/contract'
-import { objectHref } from '@/lib/contract/plain'
+import type { Change, HandEditOutcome, SyncedRevision } from '@/lib/contract'
+import { objectHref, screenHref } from '@/lib/contract/plain'
 import { syncedParts } from '@/lib/format/operationText'
 
-/** Shows the Argo CD or Flux sync that caused a change, or flags the change as a manual edit. */
+/** Shows the Argo CD or Flux sync that caused a change, or what became of a manual edit. */
 export function GitopsRows({
   cluster,
   change,
@@ -40,11 +40,17 @@ export function GitopsRows({
         {manual !== null && (
           <div>
             <b>Manual edit</b>,{' '}
-            {manual.revertedAt === null ? (
-              'no revert found'
+            {manual.outcome === 'in-effect' ? (
+              <a className="link" href={screenHref(cluster, 'workloads/drift')}>
+                {outcomes[manual.outcome]}
+              </a>
             ) : (
+              outcomes[manual.outcome]
+            )}
+            {manual.revertedAt !== null && (
               <>
-                reverted <Time value={manual.revertedAt} />
+                {' '}
+                <Time value={manual.revertedAt} />
               </>
             )}
           </div>
@@ -52,6 +58,15 @@ export function GitopsRows({
       </dd>
     </>
   )
+}
+
+const outcomes: Readonly<Record<HandEditOutcome, string>> = {
+  'in-effect': 'still in effect',
+  reverted: 'reverted',
+  replaced: 'replaced by a later one',
+  adopted: 'adopted by a later release',
+  unmanaged: 'but the object is no longer managed',
+  restoring: 'which restored the managed state',
 }
 
 export function Synced({ revision }: { revision: SyncedRevision }) {
