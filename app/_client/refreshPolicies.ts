@@ -91,6 +91,7 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   author: { everyMs: 10_000 },
   authors: { everyMs: 30_000, isSum: true },
   gitops: { everyMs: 15_000 },
+  drift: { everyMs: 5000 },
   effects: { everyMs: 30_000 },
   growth: { everyMs: 30_000, isSum: true },
   fights: { everyMs: 30_000, isSum: true },

@@ -31,6 +31,7 @@ const loaders: Readonly<Record<ScreenId, () => Promise<ScreenComponent>>> = {
   'workloads/configuration': async () =>
     (await import('./workloads/configuration/ConfigurationScreen')).ConfigurationScreen,
   'workloads/releases': async () => (await import('./workloads/releases/ReleasesScreen')).ReleasesScreen,
+  'workloads/drift': async () => (await import('./workloads/drift/DriftScreen')).DriftScreen,
   'workloads/:kind/:namespace/:name': async () => (await import('./workloads/workload/WorkloadScreen')).WorkloadScreen,
   history: async () => (await import('./history/HistoryScreen')).HistoryScreen,
   'history/object': async () => (await import('./history/object/ObjectScreen')).ObjectScreen,

@@ -40,6 +40,7 @@ const entries = {
   revisions: {},
   workloads: { tab: ['Workloads', 'workloads'] },
   'workloads/releases': { tab: ['Helm releases', 'releases'], keywords: 'chart upgrade install rollback' },
+  'workloads/drift': { tab: ['Drift', 'drift'], keywords: 'hand manual edits helm argo cd flux gitops out of sync' },
   'workloads/configuration': {
     tab: ['Stale config', 'podConfig'],
     keywords: 'pods old configuration secret configmap outdated restart',

@@ -25,6 +25,7 @@ const screens: Readonly<Record<string, string>> = {
   workloads: '/c/recorded/workloads',
   workload: `/c/recorded/${failedRollout}`,
   'stale-config': '/c/recorded/workloads/configuration',
+  drift: '/c/recorded/workloads/drift',
   history: '/c/recorded/history',
   requests: '/c/demo/history/requests',
   object: `/c/recorded/history/object?key=${flags}`,

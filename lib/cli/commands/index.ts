@@ -17,6 +17,7 @@ import { completeLine, completion } from './completion'
 import { connect, disconnect } from './connect'
 import { diff } from './diff'
 import { doctor } from './doctor'
+import { drift } from './drift'
 import { explain } from './explain'
 import { exportKeys } from './export'
 import { exportChanges } from './exportChanges'
@@ -63,6 +64,7 @@ export const commands: readonly Command[] = [
   alerts,
   logs,
   workloads,
+  drift,
   explain,
   changes,
   operation,

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { allInputs, type Cluster } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { clusterProblems, formatHealth, formatHealthWithCount } from '../../format/clusterHealth'
+import { driftNoteTexts } from '../../format/driftText'
 import { outdatedWarnings } from '../../format/outdated'
 import { chosenCluster } from '../chosenCluster'
 import { chosenOperation } from '../chosenOperation'
@@ -160,6 +161,23 @@ export const tools: Readonly<Record<string, Tool>> = {
     async (input, call) => {
       const name = await nameOf(call, input.cluster)
       return page(call, input.limit, (limit) => call.source.request('workloads', { ...input, cluster: name, limit }))
+    },
+  ),
+  drift: tool(
+    'List the hand edits that are still in effect on objects that Helm, Argo CD or Flux manage, newest first, with the managed and the present value of each field. An empty list is an all-clear only if isComplete is true.',
+    {
+      cluster,
+      namespace: text('A namespace.'),
+      q: text('Text in the name of the object, its release or a field.'),
+      ...paging,
+    },
+    async (input, call) => {
+      const name = await nameOf(call, input.cluster)
+      return page(call, input.limit, async (limit) => {
+        const response = await call.source.request('drift', { ...input, cluster: name, limit })
+        const items = response.items.map((edit) => ({ ...edit, notes: edit.notes.map((note) => driftNoteTexts[note]) }))
+        return { ...response, items }
+      })
     },
   ),
   explain: tool(

@@ -29,6 +29,7 @@ export const queryEndpoints = [
   'recovery',
   'lostWrites',
   'workloads',
+  'drift',
   'explain',
   'alerts',
   'logLines',

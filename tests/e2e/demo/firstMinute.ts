@@ -202,6 +202,7 @@ it('has data in every panel of every screen', async () => {
     revisions: '/app/config/search.json',
     workloads: 'checkout',
     'workloads/releases': 'postgres',
+    'workloads/drift': 'Hand edits in effect',
     'workloads/configuration': 'checkout-config',
     'workloads/Deployment/shop/checkout': 'Root cause',
     history: 'checkout',

@@ -55,7 +55,7 @@ afterAll(async () => {
 it('offers only read-only tools', async () => {
   const { tools } = await client.listTools()
   expect(tools.map(({ name }) => name).join(' ')).toBe(
-    'status summary incidents alerts workloads explain changes auth_changes compare diff value',
+    'status summary incidents alerts workloads drift explain changes auth_changes compare diff value',
   )
   expect(tools.every(({ annotations }) => annotations?.readOnlyHint)).toBe(true)
 })
