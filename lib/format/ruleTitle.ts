@@ -80,6 +80,7 @@ const titles: ReadonlyMap<string, string> = new Map(
 
     ConfigurationChanged: 'Configuration changed',
     SecretNotRotated: 'Secret not rotated',
+    ConfigurationDrift: 'Hand edit in effect',
     WriteOutsideApiserver: 'Write bypassed the API server',
     AuditLogStopped: 'Audit log stopped',
     RBACWidened: 'Permissions widened',

@@ -31,6 +31,23 @@ export const auditRules: readonly BuiltInRule[] = [
     },
   ),
   rule(
+    'ConfigurationDrift',
+    { kind: 'state', state: 'hand-edits-in-effect' },
+    '>',
+    [['warning', 0, 15 * minute]],
+    {
+      summary: '{{ cluster }}: {{ labels.resource }} {{ labels.object }} differs from what {{ labels.tool }} applied',
+      description: 'Hand edits in effect: {{ value }}. The latest: {{ labels.latest }}',
+      meaning:
+        'An object that Helm, Argo CD or Flux manages was edited or deleted by hand, and that is still in effect.',
+      impact: 'The next release can undo the edit or fail with a conflict, and a rebuilt cluster will lack it.',
+      diagnosis: ['Open Drift under Workloads, or run `etcdscope drift`, to see the fields and their authors.'],
+      mitigation: ['Put the change into the chart or the repository and release it, or roll the edit back.'],
+    },
+    // Most clusters have old hand edits, which would all fire at once.
+    { enabled: false, groupBy: ['namespace'] },
+  ),
+  rule(
     'SecretNotRotated',
     expression(aggregated('count', compared(state('secret-age-days'), '>', number(365)))),
     '>',

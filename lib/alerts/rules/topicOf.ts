@@ -11,7 +11,7 @@ const patterns: readonly (readonly [AlertRule['topic'], RegExp])[] = [
   ['certificates', /certificate/],
   [
     'keys',
-    /^(workload|problem|rollout|deletion|writers?|node|secrets?|resource|outside|rbac|etcd-access|audit|requests|sessions|controller)-/,
+    /^(workload|problem|rollout|deletion|writers?|node|secrets?|resource|outside|rbac|etcd-access|audit|requests|sessions|controller|hand-edits)-/,
   ],
 ]
 

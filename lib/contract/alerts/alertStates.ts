@@ -165,6 +165,11 @@ export const alertStateCatalogue = {
     value: 10,
     windowMs: HOUR_MS,
   }),
+  'hand-edits-in-effect': count(
+    'Drift of a managed object',
+    'hand edits that are in effect on an object of Helm, Argo CD or Flux',
+    { forMs: 15 * MINUTE_MS },
+  ),
   'node-not-ready': count('Node not ready', '1 for a Node that is not ready', { forMs: 5 * MINUTE_MS }),
   'problem-service-seconds': seconds(
     'Time a Service has had no endpoints',

@@ -10,6 +10,7 @@ import { expressionOf } from '@/lib/alerts/rules/expressionOf'
 import { alertRuleInput, channelInput } from '@/lib/contract'
 import { FailureLog } from '@/lib/core/failureLog'
 import { openAlertStore, openNotifyStore, openOperatorWriter } from '@/lib/store'
+import { plantDrift } from '../generators/plantedDrift'
 import { faultsEndMs, plantedFaults } from '../generators/plantedFaults'
 import { replayedCluster } from '../history/replayedCluster'
 
@@ -72,7 +73,7 @@ export function textsOfMessage(channel, notification) {
  * Fires every built-in rule and some custom ones on a cluster in which each place of free text has a word of its own.
  * The messages stay in the outbox. `onQueued` gets each of them when it is queued.
  */
-export async function plantedAlerts(onQueued = async (_cluster, _row, _channel) => {}, untilMs = faultsEndMs) {
+export async function plantedAlerts(onQueued = async (_cluster, _row, _channel) => {}, { hasDrift = true } = {}) {
   const words = new Map<string, string>()
   function wordAt(place: string) {
     const letters = [words.size / 26, words.size % 26].map((at) => String.fromCharCode(97 + at)).join('')
@@ -107,6 +108,7 @@ export async function plantedAlerts(onQueued = async (_cluster, _row, _channel) 
     roleRef: { kind: 'Role', name: 'reader' },
     subjects: [{ kind: 'Group', name: wordAt('the subject of a binding') }],
   })
+  if (hasDrift) plantDrift(faults, wordAt)
   faults.writes.sort((a, b) => a.atMs - b.atMs)
 
   const cluster = await replayedCluster({ ...faults, rules: [...eagerRules, ...customRules] })
@@ -137,7 +139,7 @@ export async function plantedAlerts(onQueued = async (_cluster, _row, _channel) 
   })
   const queued = []
   await cluster.skipRevisions(5)
-  while (cluster.nowMs() < untilMs) {
+  while (cluster.nowMs() < faultsEndMs) {
     await cluster.writer.writeSamples(cluster.cluster, cluster.nowMs() + 1, [busy])
     await cluster.problems()
     await cluster.runUntil(cluster.nowMs() + (cluster.nowMs() < faults.startMs + 240_000 ? 20_000 : 60_000), 60_000)

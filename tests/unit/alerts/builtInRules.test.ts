@@ -10,7 +10,9 @@ import { checkRule } from '@/lib/alerts/rules/checkRule'
 import { alertRuleInput } from '@/lib/contract'
 import { outsideWritePrefix } from '@/lib/kubernetes/describe/outsideWrite'
 import { changeRow, clusterRow } from '../../support/fakes/fakeReader'
+import { by, install, managedScript, settingsKey } from '../../support/history/managedObjects'
 import { eventsOf, recordPlain } from '../../support/history/plainHistory'
+import { replayedCluster } from '../../support/history/replayedCluster'
 import { atMinute, cluster, FakeHistory, gib, memberLabels, minuteOf, start } from './fakeHistory'
 
 /** The minute at which a fault starts. A gauge is affected in that sample, and a counter from the next one. */
@@ -88,6 +90,22 @@ async function patroni(later) {
   const recorded = await recordPlain(timed, { nowMs: atMinute(120) })
   onTestFinished(() => recorded.dispose())
   return recorded
+}
+
+/** Records a hand edit of a Helm release, which is reverted at the given minute. */
+async function handEdit(revertMinute: number) {
+  const script = managedScript(start + 1_000)
+  install(script)
+  for (const [minute, mode] of [
+    [faultMinute + 0.1, 'test'],
+    [revertMinute, 'live'],
+  ]) {
+    script.atMs = atMinute(minute)
+    script.patch(settingsKey(), { data: { mode } }, by('kubectl-edit'))
+  }
+  const recorded = await replayedCluster({ startMs: start, writes: script.writes, rules: [], withoutProblems: true })
+  await recorded.runUntil(atMinute(120), 3_600_000)
+  return { scope: recorded, cluster: recorded.cluster }
 }
 
 const kubeSystem = { resource: 'configmaps', namespace: 'kube-system', name: 'coredns', manager: 'kubectl' }
@@ -445,6 +463,11 @@ const cases: Readonly<Record<string, Case>> = {
     fires: (r) => deletion(r, null),
     at: ['warning 47'],
     silent: (r) => deletion(r, faultMinute + 10),
+  },
+  ConfigurationDrift: {
+    fires: () => handEdit(60),
+    at: ['warning 46'],
+    silent: () => handEdit(faultMinute + 10),
   },
   WritersFight: {
     fires: (r) => replicas(r, ['keda-operator', 'argocd-controller']),

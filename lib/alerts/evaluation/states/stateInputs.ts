@@ -69,6 +69,7 @@ export const stateInputs: Readonly<Record<AlertStateName, RuleInput | null>> = {
   'rollout-failed': objects(),
   'deletion-hangs-seconds': cachedAge(objects()),
   'writers-fight': findingsInput,
+  'hand-edits-in-effect': { ...objects(), isCached: true },
   'node-not-ready': objects('nodes'),
   'problem-service-seconds': cachedAge(objects('services', 'endpointslices')),
   'problem-webhook-seconds': cachedAge(objects('services', 'endpointslices')),

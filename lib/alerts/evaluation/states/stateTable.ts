@@ -12,6 +12,7 @@ import { backupAgeHours, backupCheckFailed, backupDataAgeHours } from './backupS
 import { outsideWrites, rbacWidened } from './changeStates'
 import { controllerStoppedSeconds } from './controllerState'
 import { deletionHangsSeconds } from './deletionState'
+import { handEditsInEffect } from './driftState'
 import { gapRevisions, writerShare } from './historyStates'
 import { incidentSeverity } from './incidentState'
 import { leaderChanges, unplannedLeaderChanges } from './leaderStates'
@@ -74,6 +75,7 @@ export const stateTable: StateTable = {
   'rollout-failed': rolloutFailed,
   'deletion-hangs-seconds': deletionHangsSeconds,
   'writers-fight': managerConflictState,
+  'hand-edits-in-effect': handEditsInEffect,
   'node-not-ready': nodeNotReady,
   'problem-service-seconds': problemSeconds('service'),
   'problem-webhook-seconds': problemSeconds('webhook'),

@@ -10,6 +10,7 @@ import { faultsEndMs, plantedFaults } from '@/tests/support/generators/plantedFa
 import { bytesOf, seededRandom } from '@/tests/support/generators/seededRandom'
 import { eachChangeRule } from '@/tests/support/history/feedHistory'
 import { replayedCluster } from '@/tests/support/history/replayedCluster'
+import { plantDrift } from '../../../support/generators/plantedDrift'
 
 const everyEdit = eachChangeRule('EveryEdit', { resources: ['secrets', 'daemonsets', 'widgets', 'events', 'nodes'] })
 
@@ -18,10 +19,12 @@ it.each(['hex', 'base64url'] as const)(
   async (form) => {
     const random = seededRandom(5)
     const tokens = new Map<string, string>()
-    const faults = plantedFaults((place) => {
+    const tokenAt = (place: string) => {
       if (!tokens.has(place)) tokens.set(place, `t${bytesOf(random, 18).toString(form).replace(/[-_]/g, '0')}`)
       return tokens.get(place)
-    })
+    }
+    const faults = plantedFaults(tokenAt)
+    plantDrift(faults, tokenAt)
     const cluster = await replayedCluster({ ...faults, rules: [...eagerRules, everyEdit] })
     await cluster.skipRevisions(5)
     const sent = new Map<string, string>()

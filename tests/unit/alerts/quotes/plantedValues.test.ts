@@ -112,9 +112,10 @@ it('has the words that format 19 stored, and omits a value once it has expired',
   const frozen = vi.spyOn(performance, 'now').mockReturnValue(0)
   onTestFinished(() => frozen.mockRestore())
   const messages = []
-  const planted = await plantedAlerts(async ({ reader }, row, channel) => {
+  const onQueued = async ({ reader }, row, channel) => {
     messages.push({ channel: channel.id, ...textsOfMessage(channel, await asSent(reader, row, channel)) })
-  })
+  }
+  const planted = await plantedAlerts(onQueued, { hasDrift: false })
   // A label that was taken from a value has changed.
   const withRouteIds = JSON.stringify(expected.messages).replace(/"name":"(kiwi\w+)"/g, (_, word) => {
     return `"name":"${planted.placesIn(word)[0].at(-1)}"`
