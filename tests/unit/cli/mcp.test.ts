@@ -105,6 +105,7 @@ it('answers questions about an object', async () => {
   expect(object.spec.template.spec.containers[0].image).toMatch(/:1$/)
   expect(object.metadata.managedFields).toBeUndefined()
   expect(await call('explain', { key })).toMatchObject({ kind: 'Deployment', name: 'thumbnailer' })
+  expect(await call('drift', {})).toMatchObject({ items: [], total: 0, isComplete: false })
 })
 
 it('returns a smaller page if it would be too large, and its cursor skips nothing', async () => {
