@@ -11,6 +11,7 @@ import { type ControlPlane, startControlPlane } from '../support/kubernetes/cont
 import { report, shortOrLong } from '../support/longRun'
 import { runCli } from '../support/product/runCli'
 import { comparePreview } from '../support/releases/comparePreview'
+import { expectDrift } from '../support/releases/expectDrift'
 import { isWithin } from '../support/releases/objectFields'
 import { type EditInEffect, people, ReleaseDriver } from '../support/releases/releaseDriver'
 import { widgetDefinition } from '../support/releases/shopChart'
@@ -77,9 +78,11 @@ async function undo(driver: ReleaseDriver, write: Write) {
 
 /** The preview must name each hand edit with what became of it, unless it says that this is unknown. */
 async function rollBackRelease(driver: ReleaseDriver, upgrade: Write) {
+  await expectDrift(driver, etcd)
   const edits = await driver.editsInEffect()
   const { preview, after } = await undo(driver, upgrade)
   await driver.forgetOverwritten()
+  await expectDrift(driver, etcd)
   expect(preview.commands, `${JSON.stringify(preview.advice)}\n${driver.log.join('\n')}`).toEqual([
     expect.stringContaining(' rollback shop '),
   ])

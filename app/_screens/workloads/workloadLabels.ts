@@ -23,7 +23,7 @@ type HealthState = Pick<
 const isRunUnderWay = ({ health, run }: Pick<WorkloadItem, 'health' | 'run'>) =>
   health === 'Progressing' && run?.isProblem === false
 
-export const isUnhealthy = (item: Pick<WorkloadItem, 'health' | 'run'>): boolean =>
+const isUnhealthy = (item: Pick<WorkloadItem, 'health' | 'run'>): boolean =>
   needsAttention(item.health) && !isRunUnderWay(item)
 
 export const healthLabel = (item: Pick<WorkloadItem, 'health' | 'healthReason' | 'run'>): string =>

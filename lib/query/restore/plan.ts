@@ -14,8 +14,6 @@ export type Plan = Omit<RollbackResponse, 'warnings' | 'objects'> &
     /** What the undo of an update makes of its object, if that is not the version before the update. */
     readonly undone?: JsonObject | undefined
     readonly rewrites?: readonly Rewrite[]
-    /** What `helm rollback` writes. It replaces `rewrites`, which has only the objects of the undone operation. */
-    readonly releaseRewrites?: readonly Rewrite[]
   }
 
 export const nothingToApply = { file: null, commands: [], objects: [], unchanged: 0, truncated: false }

@@ -70,8 +70,7 @@ export async function rollback(given: Scope, typed: Input): Promise<RollbackResp
   const scope = await unsealedIfAsked(given, cluster, 'Rollback', input)
   const key = keyIfGiven(input)
   const plan = (key && (await plainKeyRollback(scope, cluster, key, input))) ?? (await prepare(scope, cluster, input))
-  const { patch, noPatchReason, unchanged, truncated, objects, related, transaction, notes, helm } = plan
-  const rewrites = plan.releaseRewrites ?? plan.rewrites ?? []
+  const { rewrites = [], patch, noPatchReason, unchanged, truncated, objects, related, transaction, notes, helm } = plan
   const found = { objects, unchanged, truncated, noPatchReason, ...checkedCommands(plan, cluster) }
   const status = { freshness: freshnessOf(cluster, scope.nowMs) }
   const parsed =
@@ -149,6 +148,8 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
   }
   const offer = await patchFor(scope, cluster, row, await operationAdvice(scope, history, change))
   if (found.commands.length === 0) return { ...found, ...offer, file: found.needsCompletion ? found.file : null }
+  // Helm also writes objects that the undone run left alone.
+  if (found.helm !== undefined) return { ...found, ...offer }
   const present = epochHistory(scope, cluster, key)
   const rewrites = await Promise.all(
     firstWrites(writes)

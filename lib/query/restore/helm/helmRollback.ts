@@ -74,7 +74,7 @@ async function rollbackTo(scope: Scope, history: ObjectHistory, release: Release
     commands: [helmCommand(commandTargetOf(cluster), { release, newest: guard, isServerSide })],
     objects: changed.slice(0, maxObjects).map(({ row, live, restored }) => previewOf(scope, row, live, restored)),
     truncated: changed.length > maxObjects,
-    releaseRewrites: changed,
+    rewrites: changed,
     helm: {
       name,
       namespace,
