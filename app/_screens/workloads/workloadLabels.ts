@@ -23,9 +23,6 @@ type HealthState = Pick<
 const isRunUnderWay = ({ health, run }: Pick<WorkloadItem, 'health' | 'run'>) =>
   health === 'Progressing' && run?.isProblem === false
 
-const isUnhealthy = (item: Pick<WorkloadItem, 'health' | 'run'>): boolean =>
-  needsAttention(item.health) && !isRunUnderWay(item)
-
 export const healthLabel = (item: Pick<WorkloadItem, 'health' | 'healthReason' | 'run'>): string =>
   isRunUnderWay(item) && item.healthReason === 'Running' ? 'Running' : item.health
 
