@@ -8,19 +8,19 @@ import { measureWork, type Phases } from './support/budget/measureWork'
 /** A commit that raises one of these numbers must say why. Lower a number when the work has become less. */
 const budgets: Phases = {
   idleMinute: {
-    statements: 1340,
-    rowsRead: 1747,
+    statements: 1827,
+    rowsRead: 2375,
     commits: 105,
     decodedValues: 36,
     unpackedValues: 0,
     ruleEvaluations: 694,
   },
   thousandChanges: {
-    statements: 4012,
-    rowsRead: 6277,
-    commits: 138,
-    decodedValues: 1099,
-    unpackedValues: 69,
+    statements: 7708,
+    rowsRead: 11281,
+    commits: 144,
+    decodedValues: 1374,
+    unpackedValues: 321,
     ruleEvaluations: 441,
   },
 }

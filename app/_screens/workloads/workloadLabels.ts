@@ -1,7 +1,6 @@
 import { formatCount } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Change, InsightKind, RolloutOutcome, WorkloadItem } from '@/lib/contract'
-import { needsAttention } from '@/lib/core/cluster/healthRule'
 import { hasNoneAvailable } from '@/lib/core/cluster/workloadOrder'
 import { shortUser } from '@/lib/format/author'
 

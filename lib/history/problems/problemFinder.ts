@@ -81,7 +81,8 @@ export class ProblemFinder {
     this.#tails = new ChangeTails(reader, cluster)
   }
 
-  async find(look: Look, maxExamined = Number.POSITIVE_INFINITY): Promise<FoundSymptoms> {
+  /** `isUnchanged` says that no write since the last search can have ended a symptom. */
+  async find(look: Look, maxExamined = Number.POSITIVE_INFINITY, isUnchanged = false): Promise<FoundSymptoms> {
     const { atMs } = look.point
     const search = { ...look, tails: this.#tails }
     const lists = await Promise.all(sources.map((source) => source(search)))
@@ -97,7 +98,8 @@ export class ProblemFinder {
         !followsStart(finding, starting)
       )
         return true
-      if (!finding?.isDiagnosed || tracked.includes(finding.symptom.type) || ++probes > maxProbes) return false
+      if (isUnchanged || !finding?.isDiagnosed || tracked.includes(finding.symptom.type) || ++probes > maxProbes)
+        return false
       const history = historyFor(look.scope, look.cluster, look.point, finding.symptom.key ?? '')
       return !(await hasSymptom(history, { ...finding.symptom, ...finding, point: storedPoint(finding.point) }))
     }

@@ -1,4 +1,5 @@
 import { widened } from '@/lib/core/time/timeSpan'
+import { cacheFor } from '@/lib/history/common/readerCache'
 import { episodesAt, outlineOf } from '@/lib/history/problems/read/problemOutline'
 import { openProblems, pastProblems } from '@/lib/history/problems/read/storedProblems'
 import type { ClusterRow, StoreReader } from '@/lib/store'
@@ -15,14 +16,14 @@ export const problemSeconds = (type: Episode['type']): RecordedState => ({
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, range) {
-    const row = await reader.cluster(cluster.name)
-    if (row === null) return () => []
-    const scope = { reader, nowMs: range.toMs, version: '' }
     if (!range.isNow) {
+      const row = await reader.cluster(cluster.name)
+      if (row === null) return () => []
+      const scope = { reader, nowMs: range.toMs, version: '' }
       const records = (await pastProblems(scope, row, widened(range, denialWindowMs, 0))).records.map(asKnownThen)
       return ({ nowMs }) => records.flatMap((record) => measure(record, episodesAt(record, nowMs), type, nowMs))
     }
-    const { records, isUnfinished } = await openProblems(scope, row)
+    const { records, isUnfinished } = await openAt(reader, cluster, range.toMs)
     // Thrown during the evaluation, an error fails only this rule, and its open alerts stay open.
     if (isUnfinished)
       return () => {
@@ -31,6 +32,16 @@ export const problemSeconds = (type: Episode['type']): RecordedState => ({
     return ({ nowMs }) => records.flatMap((record) => measure(record, episodesAt(record), type, nowMs))
   },
 })
+
+type Open = Pick<Awaited<ReturnType<typeof openProblems>>, 'records' | 'isUnfinished'>
+const ofCycle = cacheFor<Open>(1)
+
+/** A dozen rules ask in each cycle, and share one read. */
+const openAt = (reader: StoreReader, { name }: Pick<ClusterRow, 'name'>, nowMs: number) =>
+  ofCycle(reader, { id: name }, '', nowMs, async () => {
+    const row = await reader.cluster(name)
+    return row === null ? { records: [], isUnfinished: false } : openProblems({ reader, nowMs }, row)
+  })
 
 /** The live rule learns only afterwards that a denial was the last one. */
 const asKnownThen = (record: ProblemRecord): ProblemRecord => ({
@@ -86,8 +97,7 @@ async function detailsBy(
   cluster: Pick<ClusterRow, 'name'>,
   { isNow, toMs }: StateRange,
 ) {
-  const row = isNow ? await reader.cluster(cluster.name) : null
-  const records = row === null ? [] : (await openProblems({ reader, nowMs: toMs }, row)).records
+  const records = isNow ? (await openAt(reader, cluster, toMs)).records : []
   return new Map(
     records.flatMap((record) => {
       const details = detailsOf(record)

@@ -25,6 +25,7 @@ export async function objectContext(
 ): Promise<Context | null> {
   if ((alert.labels.name ?? alert.annotations.run ?? alert.labels.component) === undefined) return null
   const cluster = await clusterOf(scope, alert.cluster)
+  if (cluster.epochs.length === 0) return null
   const point = await resolveTimedPoint(scope, cluster, at, {})
   const source = { scope, cluster, point }
   const shown = <T extends Steps>(steps: T) => (quoteValues ? steps : stepsForMessage(scope, cluster, steps))

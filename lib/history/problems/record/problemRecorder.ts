@@ -31,6 +31,8 @@ const periodMs = 6 * hourMs
 const quietEveryMs = 30_000
 /** Most symptoms that need time appear within this time after a write. */
 const activeForMs = 3 * minuteMs
+/** A change from an API server can be stored this long after newer ones. */
+const lateMs = minuteMs
 /** After a longer pause, a whole problem can have passed, so the pause is queued. */
 const maxPauseMs = 1.5 * quietEveryMs
 /** This keeps a search short. The next one examines the remaining candidates. */
@@ -87,7 +89,8 @@ export class ProblemRecorder {
     const look = { scope: { reader, nowMs, version: '' }, cluster, point }
     const finder = last?.finder ?? new ProblemFinder(reader, cluster)
     // An archive is searched only now and then, by a new recorder.
-    const found = await finder.find(look, isArchived(cluster, nowMs) ? undefined : maxExamined)
+    const limit = isArchived(cluster, nowMs) ? undefined : maxExamined
+    const found = await finder.find(look, limit, isOwn && point.atMs - activeMs > lateMs)
     const beforeMs = isOwn ? last.point.atMs : (stored?.throughMs ?? firstMsOf(cluster, point))
     const open = await reader.problems(cluster, { fromMs: maxTime, toMs: maxTime }, maxRecords)
     const before = open.flatMap(({ episodes }) => episodes.filter(isOpenEpisode))

@@ -23,7 +23,7 @@ export const channels = [
   fault: null,
 }))
 // Without an epoch, a message has nothing to quote.
-const cluster = { id: 1, name: 'prod', epochs: [], gaps: [], snapshot: null }
+const cluster = { id: 1, name: 'prod', epochs: [] }
 export const isWithin = (spans: Span[], at: number) => spans.some(({ from, to }) => from <= at && at < to)
 
 function ruleRows({ edited, switched, hasOwnRules }: Scenario) {
