@@ -17,6 +17,8 @@ const pageLimit = 2_000
 /** The newest edits by people or by unknown writers that the first search reads. */
 export const maxSuspectEdits = 200_000
 const edits = ['spec', 'metadata'] as const
+/** The names also match users, so `*helm*` would hide the edits of a Wilhelm. */
+const withoutHelm = ['-helm', '-helm.exe', '-terraform-provider-helm*']
 /** Controllers and kubelets write these. */
 const uncheckedResources = [...derivedResources, 'nodes', 'csinodes', 'masterleases', 'ipaddresses', 'ranges']
 /** The folders of the most numerous of them, which a listing skips. */
@@ -77,7 +79,7 @@ export async function* suspectEdits(scope: DriftScope, within: Namespaces): Asyn
       toRevision: gap.toRevision,
     }))
       if (row.origin === 'resync') yield row
-  const by = await authorFilterOf(scope, cluster, { names: ['-*helm*'], people: true })
+  const by = await authorFilterOf(scope, cluster, { names: withoutHelm, people: true })
   if (by === null) return
   const later = { ...filter, fromRevision: firstRead + 1n }
   // Audited times would also select every controller's write that has no event.

@@ -65,7 +65,9 @@ function recordOf(scope: DriftScope, name: string, writes: readonly ChangeRow[])
         ({ start, end }) =>
           isBusy(start) &&
           start.revision < revision &&
-          (end === undefined ? atMs < start.atMs + abandonedAfterMs : revision < end.revision),
+          (end === undefined || revision < end.revision) &&
+          // The Secret of an interrupted run can be deleted days later.
+          ((end !== undefined && end.op !== 'delete') || atMs < start.atMs + abandonedAfterMs),
       ),
     runsAfter(since, through) {
       const later = runs.flatMap(({ start, end }) => {

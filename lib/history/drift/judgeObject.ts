@@ -39,12 +39,15 @@ export async function judgeObject(scope: DriftScope, key: Uint8Array, isSuspect:
   if (!row) return null
   const known = { key, namespace: row.namespace, edits: none, otherManagers: none }
   const isEncrypted = row.value !== null && encryptionOf(row.value) !== null
-  if (row.value !== null && !isEncrypted && !mayNameTool(row.value)) return null
+  const { isHandClient } = scope.writers
+  const isUnnamed = row.value !== null && !isEncrypted && !mayNameTool(row.value)
+  if (isUnnamed && !isSuspect) return null
   const version = configuredVersionOf(row)
+  // An object that was replaced by hand keeps no trace of its tool, so only its history shows that.
+  if (isUnnamed && !(version && configurersOf(version).some(isHandClient))) return null
   if (version === null) return isDeleted ? null : { ...known, state: 'unreadable' }
   if (isOwnedOrHook(version)) return null
 
-  const { isHandClient } = scope.writers
   const managers = version.entries.length > 0 ? configurersOf(version) : [row.manager]
   const otherManagers = [...new Set(managers.flatMap((one) => (one === null || isHandClient(one) ? [] : one)))].filter(
     (one) => !version.isTool(one) && !controlPlane.has(one),

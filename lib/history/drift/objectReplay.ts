@@ -201,7 +201,9 @@ export class ObjectReplay {
     if (stop.start && !before) return
     if (state === null) return row.op === 'create' ? this.#reset(after ?? null) : undefined
     const isInGap = row.origin !== 'watch'
-    const isOfRun = stop.writer === 'unknown' && !isInGap && (await this.#toolRecord())?.isRunningAt(row)
+    // A hand edit can remove the annotations by which the record is found.
+    const record = stop.writer === 'automation' ? null : await this.#toolRecord()
+    const isOfRun = stop.writer === 'unknown' && !isInGap && record?.isRunningAt(row)
     const writer = isOfRun || state.version.isTool(row.manager) ? 'automation' : stop.writer
     const notes: DriftNote[] = isInGap ? ['gap'] : writer === 'unknown' ? ['unknown-author'] : []
     // A run in a gap can have followed the edit, wherever the found version lies.

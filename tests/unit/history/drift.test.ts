@@ -109,6 +109,16 @@ describe('an object of Helm', () => {
       ['settings data.timeout replace 10s 1s'],
     ],
     [
+      'a removal after an interrupted upgrade, whose Secret is deleted later',
+      [
+        upgrade(undefined, 'pending-upgrade'),
+        (script) => script.wait(20 * minuteMs),
+        removal,
+        (script) => script.remove('/registry/secrets/shop/sh.helm.release.v1.till.v2'),
+      ],
+      ['settings data.mode remove live - unknown-author'],
+    ],
+    [
       'nothing of a release that was uninstalled',
       [set({ note: 'x' }), (script) => script.remove('/registry/secrets/shop/sh.helm.release.v1.till.v1')],
       [],
@@ -133,6 +143,15 @@ describe('an object of Helm', () => {
     ],
   ])('lists %s', async (_, steps, expected) => {
     expect(await linesAfter(inTurn(installed, ...steps))).toEqual(expected)
+  })
+
+  it("lists an object that was created again without Helm's annotations, while its release exists", async () => {
+    const replaced = inTurn(installed, deletion, (script) =>
+      script.create(settings, configMap({}, { timeout: '1s', mode: 'live' }), by('kubectl-create', 'ada')),
+    )
+    const released = inTurn(replaced, (script) => script.remove('/registry/secrets/shop/sh.helm.release.v1.till.v1'))
+    expect(await linesAfter(replaced)).toContain('settings data.timeout replace 10s 1s')
+    expect(await linesAfter(released, { hasAuditLog: true })).toEqual([])
   })
 
   it("keeps an edit of a custom resource, because a client-side upgrade patches only the chart's changes", async () => {
@@ -201,6 +220,14 @@ describe('the author', () => {
   ])('decides about %s', async (_, edit, options, total) => {
     const { drift } = await recorded(inTurn(installed, edit), options)
     expect(await drift()).toMatchObject({ total, items: Array(total).fill({ notes: [] }) })
+  })
+
+  it.each(['ada', 'wilhelm@example.com'])('finds an old deletion by %s in a first search', async (user) => {
+    const play = inTurn(installed, (script) => script.remove(settings, user))
+    const cluster = await scriptedCluster(play, audited)
+    await cluster.runUntil(cluster.endMs, minuteMs)
+    await cluster.runUntil(cluster.endMs + 70 * minuteMs, 10 * minuteMs)
+    expect(await cluster.request('drift', {})).toMatchObject({ total: 1 })
   })
 
   it('names the clients that count as automation', async () => {

@@ -88,6 +88,7 @@ async function rollbackTo(scope: Scope, history: ObjectHistory, release: Release
       ...adviceOf(
         'helm',
         `Helm returns release ${name} from revision ${newest.version} to revision ${version}${isRecorded ? `, with ${way}` : ''}.`,
+        ...(newest.isPending ? [pendingWarning(newest.version)] : []),
         ...immutableWarnings(preview),
       ),
       ...laterChangesAdvice(preview, newest.version > undone ? newest.version : null),
@@ -99,6 +100,10 @@ async function rollbackTo(scope: Scope, history: ObjectHistory, release: Release
     ],
   }
 }
+
+/** The command stays, because a rollback is also the way out of an interrupted run. */
+const pendingWarning = (version: number) =>
+  `Revision ${version} is still pending. Stop the Helm that runs it first, or both will write the same objects.`
 
 const immutableWarnings = ({ objects }: ReleasePreview): string[] =>
   objects

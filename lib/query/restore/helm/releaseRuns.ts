@@ -9,7 +9,9 @@ export interface Run {
   readonly version: number
   /** False if its Secret was first seen after the run. */
   readonly isObserved: boolean
+  /** A pending run counts as failed too. */
   readonly hasFailed: boolean
+  readonly isPending: boolean
   /** Whether Helm still has the revision. */
   readonly isKept: boolean
   readonly manager: string | null
@@ -30,6 +32,7 @@ export async function releaseRuns(scope: Scope, { cluster, now }: ObjectHistory,
       version,
       isObserved: complete,
       hasFailed: toRevision === null || (outcome ?? 'deployed') !== 'deployed',
+      isPending: toRevision === null,
       isKept: !deleted,
       manager,
       fromRevision: BigInt(fromRevision),
