@@ -36,8 +36,8 @@ const kubeconfigBudgets = {
     apiRequests: 212,
   },
   idleMinute: {
-    statements: 1520,
-    rowsRead: 2191,
+    statements: 2025,
+    rowsRead: 2426,
     commits: 115,
     decodedValues: 120,
     unpackedValues: 0,

@@ -19,7 +19,7 @@ const maxRuns = 5
 /** The writes of a run that are searched for one that shows its way of applying. */
 const maxSampledWrites = 5
 /** A run whose end is not recorded was interrupted by then. Helm's default time limit is five minutes. */
-const abandonedAfterMs = 15 * minuteMs
+export const abandonedAfterMs = 15 * minuteMs
 
 const isBusy = (row: ChangeRow) => /^(pending|uninstalling)/.test(releaseStatusOf(row) ?? '')
 const hasSucceeded = (row: ChangeRow) => /^(deployed|superseded)$/.test(releaseStatusOf(row) ?? '')
@@ -66,8 +66,9 @@ function recordOf(scope: DriftScope, name: string, writes: readonly ChangeRow[])
           isBusy(start) &&
           start.revision < revision &&
           (end === undefined || revision < end.revision) &&
-          // The Secret of an interrupted run can be deleted days later.
-          ((end !== undefined && end.op !== 'delete') || atMs < start.atMs + abandonedAfterMs),
+          // The Secret of an interrupted run can be deleted or relabelled days later.
+          ((end !== undefined && hasSucceeded(end) && end.manager === start.manager) ||
+            atMs < start.atMs + abandonedAfterMs),
       ),
     runsAfter(since, through) {
       const later = runs.flatMap(({ start, end }) => {

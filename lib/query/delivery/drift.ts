@@ -103,17 +103,12 @@ async function declareCaveats(scope: Scope, cluster: ClusterRow, found: ClusterD
       `${plural(undecided, 'deletion is', 'deletions are')} not listed, because neither an audit log nor the tool's records show whether the tool made them.`,
     )
 
-  const earlier = { caveats: past }
   const partial = count(({ isPartial }) => isPartial)
   if (partial > 0)
-    addCaveat(
-      earlier,
-      'limit',
-      `Only the latest edits of ${plural(partial, 'object')} were searched for removed fields.`,
-    )
+    addCaveat(now, 'limit', `Only the latest edits of ${plural(partial, 'object')} were searched for removed fields.`)
   if (found.searchedFromMs !== null) {
     const text = `Removed fields and deleted objects were searched only as far as ${formatUtc(found.searchedFromMs)}.`
-    addCaveat(earlier, 'limit', text, null, found.searchedFromMs)
+    addCaveat(now, 'limit', text, null, found.searchedFromMs)
   }
   scope.caveats?.push(...present, ...past)
   return present.length === 0

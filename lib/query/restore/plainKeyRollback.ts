@@ -35,7 +35,9 @@ export async function plainKeyRollback(
     throw new AppError('NOT_FOUND', 'The version before this change is not recorded.', { subject: 'undo' })
   const point = upTo && { at: String(permanent?.revision ?? change.revision - 1n), epoch: change.epoch }
   const { plan, heading } = await planTransaction(scope, cluster, { ...input, ...point })
-  const written = upTo ? await keysOfTransaction(scope, cluster, change) : []
+  // The keys of a lease also end in one revision, but the undo of a session must not bring back the others.
+  const isSession = plan.leftOut[0]?.reason === leasedReason
+  const written = upTo && !isSession ? await keysOfTransaction(scope, cluster, change) : []
   const base = {
     ...nothingToApply,
     patch: null,

@@ -119,6 +119,21 @@ describe('an object of Helm', () => {
       ['settings data.mode remove live - unknown-author'],
     ],
     [
+      'a removal after an interrupted upgrade, whose Secret is relabelled later',
+      [
+        upgrade(undefined, 'pending-upgrade'),
+        (script) => script.wait(20 * minuteMs),
+        removal,
+        (script) =>
+          script.patch(
+            '/registry/secrets/shop/sh.helm.release.v1.till.v2',
+            { metadata: { labels: { status: 'failed' } } },
+            by('kubectl-label'),
+          ),
+      ],
+      ['settings data.mode remove live - unknown-author'],
+    ],
+    [
       'nothing of a release that was uninstalled',
       [set({ note: 'x' }), (script) => script.remove('/registry/secrets/shop/sh.helm.release.v1.till.v1')],
       [],

@@ -90,6 +90,7 @@ async function rollbackTo(scope: Scope, history: ObjectHistory, release: Release
         `Helm returns release ${name} from revision ${newest.version} to revision ${version}${isRecorded ? `, with ${way}` : ''}.`,
         ...(newest.isPending ? [pendingWarning(newest.version)] : []),
         ...immutableWarnings(preview),
+        ...dataWarnings(preview),
       ),
       ...laterChangesAdvice(preview, newest.version > undone ? newest.version : null),
       ...(await overwriteWarnings(
@@ -109,6 +110,14 @@ const immutableWarnings = ({ objects }: ReleasePreview): string[] =>
   objects
     .filter(({ live, document }) => live && document && immutableFieldsRemark(document, live) !== null)
     .map(({ title }) => `The rollback will fail at ${title}, because it changes an immutable field.`)
+
+const holdersOfData = /^(persistentvolume(claim)?s|namespaces|customresourcedefinitions)\b/
+
+/** A long preview can hide a deletion, or end before it. */
+const dataWarnings = ({ objects }: ReleasePreview): string[] =>
+  objects
+    .filter(({ row, live, document }) => live && document === null && holdersOfData.test(row.resource ?? ''))
+    .map(({ title }) => `The rollback deletes ${title}, which can delete its data for good.`)
 
 const laterChangesAdvice = ({ edits }: ReleasePreview, laterVersion: number | null): RollbackAdvice[] =>
   adviceOf(
