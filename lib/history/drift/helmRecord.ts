@@ -2,8 +2,7 @@ import { groupBy } from '../../core/groupBy'
 import { prefixRange } from '../../core/text/keyBytes'
 import { minuteMs } from '../../core/time/lengths'
 import { releaseIn, releasePrefix } from '../../explain/rules/release'
-import { writerOf } from '../../kubernetes/describe/managedFields'
-import { changeOfObject } from '../../kubernetes/describe/objectChange'
+import type { ManagerEntry } from '../../kubernetes/describe/managedFields'
 import type { ChangeRow } from '../../store/store'
 import { keptContentAt } from '../common/keptValue'
 import { releaseStatusOf } from '../workloads/releaseStatusOf'
@@ -97,9 +96,11 @@ async function wasOnServer({ reader, cluster, epoch }: DriftScope, name: string,
     )
     const [before, after] = rows.map((row) => row && configuredVersionOf(row))
     if (!after || releaseOf(after)?.name !== name) continue
-    const changed = before ? changeOfObject(before.object, after.object) : { desired: [], metadata: [] }
-    const entry = writerOf(before?.object ?? null, after.object, [...changed.desired, ...changed.metadata])
-    if (entry !== null) return entry.operation === 'Apply'
+    // A write that only removes a field renews no entry, and the owner of that field can be from an earlier run.
+    const isOld = ({ manager, operation, time }: ManagerEntry) =>
+      before?.entries.some((one) => one.manager === manager && one.operation === operation && one.time === time)
+    const entry = after.entries.find((one) => one.manager === start.manager && !isOld(one))
+    if (entry !== undefined) return entry.operation === 'Apply'
   }
   return undefined
 }

@@ -97,6 +97,9 @@ async function editsOf(
   )
   const byOf = await authorsOf(scope, history.cluster, [...new Set(edits.flatMap(({ row }) => row ?? []))])
   return edits.map(({ title, field, outcome, revision, manager, row }) => {
+    // Whoever restores a deleted object with its owners is not the author of its fields.
+    if (row?.op === 'create' && manager !== null && manager !== row.manager)
+      return { object: title, field, outcome, author: manager, revision: null }
     const by = row && byOf(row)
     const writer = row?.op === 'delete' ? null : (row?.manager ?? manager)
     const author = by ? authorOf(by) : writer
