@@ -76,9 +76,21 @@ async function undo(driver: ReleaseDriver, write: Write) {
   return { preview, before, after }
 }
 
+/** The list of releases opens the page by Helm's Secret, and History by one of its objects. */
+async function expectPage({ namespace }: ReleaseDriver, { key, revision }: Write) {
+  const pageOf = async (id: string) =>
+    JSON.parse((await runCli(['operation', id, '--json'], { env: { DATABASE_URL: etcd.databaseUrl } })).out)
+  const page = await pageOf(revision)
+  expect(page.title).toBe(`Helm upgrade of shop in ${namespace}`)
+  const keysOf = ({ items }) => items.map(({ change }) => change.key)
+  expect(keysOf(page)).toContain(key)
+  expect(keysOf(await pageOf(`${namespace}/shop v${page.release.version}`))).toEqual(keysOf(page))
+}
+
 /** The preview must name each hand edit with what became of it, unless it says that this is unknown. */
 async function rollBackRelease(driver: ReleaseDriver, upgrade: Write) {
   await expectDrift(driver, etcd)
+  await expectPage(driver, upgrade)
   const edits = await driver.editsInEffect()
   const { preview, after } = await undo(driver, upgrade)
   await driver.forgetOverwritten()

@@ -36,6 +36,8 @@ export async function operationAround(scope: Scope, cluster: ClusterRow, row: Ch
   }
   const mayBelong = (other: ChangeRow) =>
     tool === 'drain' ||
+    // Helm writes its Secret under another name than the objects.
+    (tool === 'helm' && (helmReleaseOf(row) !== null || helmReleaseOf(other) !== null)) ||
     other.op === 'delete' ||
     row.op === 'delete' ||
     (other.manager ?? row.manager) === (row.manager ?? other.manager)

@@ -86,8 +86,9 @@ function recordOf(scope: DriftScope, name: string, writes: readonly ChangeRow[])
 
 /** Each run can choose its way of applying, and only the objects that it has written show which. */
 async function wasOnServer({ reader, cluster, epoch }: DriftScope, name: string, start: ChangeRow, end: ChangeRow) {
-  if (start.manager === null) return undefined
-  const during = { epoch, fromRevision: start.revision, toRevision: end.revision, managers: [start.manager] }
+  // The command writes its Secret as `Helm`, and the objects as `helm`.
+  const managers = [...new Set(['helm', start.manager ?? 'helm'])]
+  const during = { epoch, fromRevision: start.revision, toRevision: end.revision, managers }
   const filter = { ...during, notResources: ['secrets'], significances: ['spec', 'metadata'] as const }
   const page = { order: 'asc', limit: maxSampledWrites, after: null, withoutSummaries: true } as const
   for (const { key, revision } of await reader.changes(cluster, filter, page)) {
@@ -99,7 +100,7 @@ async function wasOnServer({ reader, cluster, epoch }: DriftScope, name: string,
     // A write that only removes a field renews no entry, and the owner of that field can be from an earlier run.
     const isOld = ({ manager, operation, time }: ManagerEntry) =>
       before?.entries.some((one) => one.manager === manager && one.operation === operation && one.time === time)
-    const entry = after.entries.find((one) => one.manager === start.manager && !isOld(one))
+    const entry = after.entries.find((one) => managers.includes(one.manager) && !isOld(one))
     if (entry !== undefined) return entry.operation === 'Apply'
   }
   return undefined
