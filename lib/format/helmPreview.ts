@@ -14,7 +14,7 @@ export const unknownTexts: Readonly<Record<HelmPreview['unknown'][number]['reaso
   unrecorded: 'It was edited before the recording, so the value in the chart was never seen.',
   secret: 'Its values are not stored. Helm restores those that the chart sets.',
   owners: 'Its managedFields do not show which fields the chart sets.',
-  membership: 'The chart may no longer have it, in which case Helm leaves it as it is.',
+  membership: 'It is unknown which revisions have it. Helm can delete it, restore it, or leave it as it is.',
   retention: 'Retention has removed versions from the time of the target revision.',
   hooks: 'If the chart has rollback hooks, Helm runs them.',
   'no-target': 'The objects of the target revision are not recorded, so there is no preview.',

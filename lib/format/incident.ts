@@ -1,6 +1,7 @@
 import type { Incident, IncidentCause, IncidentDetail, IncidentNote, ListedIncident } from '../contract'
+import { minuteMs } from '../core/time/lengths'
 import { objectName } from './explanation'
-import { formatSpan } from './units'
+import { formatDuration, formatSpan } from './units'
 
 export const impactLabels: Readonly<Record<Incident['impact']['level'], string>> = {
   unavailable: 'Requests failed',
@@ -75,7 +76,9 @@ export function incidentDuration(
   nowMs: number,
 ): string {
   const { from, to } = incident
-  const length = formatSpan(Math.max(0, (to === null ? nowMs : Date.parse(to)) - Date.parse(from)))
+  const ms = Math.max(0, (to === null ? nowMs : Date.parse(to)) - Date.parse(from))
+  // The times of a Kubernetes incident come from its changes, so its seconds are known too.
+  const length = incident.problem && to !== null && ms >= minuteMs ? formatDuration(ms) : formatSpan(ms)
   const known = incident.problem?.isStartUnseen ? `at least ${length}` : length
   if (to === null) return `open for ${known}`
   return hasUnseenEnd(incident) ? `at least ${length} (end not seen)` : known

@@ -22,6 +22,7 @@ import {
 } from '@/lib/format/explanation'
 import { RollBackChange } from '../compare/RollBackChange'
 import { GitopsRows } from '../history/change/GitopsRows'
+import { useOperationLink } from '../history/change/OperationRow'
 import { objectTitle } from '../history/objectNames'
 import { EffectRows } from './EffectRows'
 import { RemedyRow } from './RemedyRow'
@@ -84,15 +85,18 @@ export function StepRow({
   cluster,
   step,
   isRoot,
+  isOver = false,
 }: {
   cluster: string
   step: ExplanationStep & Partial<Suspect>
   isRoot: boolean
+  isOver?: boolean
 }) {
   const shared = useSharedSearch()
   const { nowMs } = useRange()
   const { change, operation, reasonsFor = [], reasonsAgainst = [] } = step
   const author = stepAuthor(step)
+  const link = useOperationLink(cluster, step.release !== null || operation.length > 0 ? change : null)
   return (
     <li data-root={isRoot}>
       <p>
@@ -116,8 +120,9 @@ export function StepRow({
         </span>
         {step.reverted && <b> ({revertedText})</b>}
       </p>
+      {link && <p className="cause-detail mid">Part of: {link}</p>}
       {step.canRollBack && change !== null && (
-        <RollBackChange cluster={cluster} change={{ ...step, epoch: change.epoch }} isProven={isRoot} />
+        <RollBackChange cluster={cluster} change={{ ...step, epoch: change.epoch }} isProven={isRoot && !isOver} />
       )}
       {reasonsFor.length > 0 && (
         <p className="cause-detail mid">

@@ -85,6 +85,7 @@ function Cause({ cluster, problem, isOpen }: Props & { readonly isOpen: boolean 
             cluster={cluster}
             step={step}
             isRoot={step === root}
+            isOver={!isOpen}
           />
         ))}
       </ol>

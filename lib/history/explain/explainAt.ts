@@ -18,7 +18,7 @@ import { reportedSuspects } from '../../explain/inference/reportedFailure'
 import { readObjectChange } from '../../explain/lastBreak'
 import { leadingWithCause } from '../../explain/leadingField'
 import { type ExplainPoint, ObjectHistory } from '../../explain/objectHistory'
-import { changeAt, derivedResources, operationOf } from '../../explain/operation'
+import { changeAt, derivedResources, operationOf, writerOf } from '../../explain/operation'
 import { describeRemedy } from '../../explain/remedy'
 import { deniedRequestCause } from '../../explain/rules/permissions'
 import { releaseIn, releaseOf } from '../../explain/rules/release'
@@ -196,7 +196,13 @@ export async function blamedItem(
 ): Promise<ExplanationStep> {
   const [item, change] = await Promise.all([stepItem(history, step), changeAt(history, step)])
   if (change === null) return item
-  const writes = await operationOf(history, change)
+  const all = await operationOf(history, change)
+  // An undo also covers the earlier attempts of a Helm run, but they are operations of their own.
+  const [own, ...writers] = await Promise.all([change, ...all].map(async (one) => (await writerOf(history, one))?.id))
+  const others = all
+    .filter(({ revision }, at) => revision !== change.revision && writers[at] === own)
+    .map(({ row }) => row)
+  const byOf = await authorsOf(history.scope, history.cluster, others)
   const retried = await history.revisionBefore(history.now, retryMs)
   const { row, before, after } = change
   const isReplacement =
@@ -205,7 +211,7 @@ export async function blamedItem(
   return {
     ...item,
     summary: row.op === 'update' ? leadingWithCause(summary, change, symptom) : summary,
-    operation: writes.filter(({ revision }) => revision !== change.revision).map(({ row }) => changeItem(row)),
+    operation: others.map((one) => changeItem(one, undefined, byOf(one))),
     reverted: isFailing && (await isReverted(history, step)) && !(await isReverted(history, step, retried)),
     canRollBack: await canRollBack(history, change),
   }

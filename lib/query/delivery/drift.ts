@@ -110,6 +110,10 @@ async function declareCaveats(scope: Scope, cluster: ClusterRow, found: ClusterD
     const text = `Removed fields and deleted objects were searched only as far as ${formatUtc(found.searchedFromMs)}.`
     addCaveat(now, 'limit', text, null, found.searchedFromMs)
   }
+  if (count(({ state }) => state === 'managed') > 0 && (await scope.reader.lastAuditMs(cluster)) === null) {
+    const text = "Without an audit log, a removal by hand during a run of Helm cannot be told from Helm's."
+    addCaveat({ caveats: past }, 'scope', text)
+  }
   scope.caveats?.push(...present, ...past)
   return present.length === 0
 }

@@ -16,7 +16,7 @@ const expose = (setting: string) =>
   `etcd does not run in Pods here. To record its members, set ${setting}, and connect again with --metrics-urls.`
 /** Kubespray's Nodes look like those of kubeadm, which it uses. */
 const onHosts =
-  'Members, leader changes and incidents are not recorded. --metrics-urls or --endpoints adds them. If Kubespray runs etcd on the hosts, set etcd_metrics_port first.'
+  'The members, leader changes and incidents of etcd are not recorded. --metrics-urls or --endpoints adds them. If Kubespray runs etcd on the hosts, set etcd_metrics_port first.'
 
 const distributions: readonly Distribution[] = [
   { name: 'EKS', marker: /"gitVersion":"[^"]*-eks-/, advice: managed },

@@ -51,7 +51,8 @@ export async function findEtcdSources(
   const prometheus = await attempt('Prometheus', onServices, findPrometheus(ids, kubernetes, client, signal))
   if (ids.length === 0 && !prometheus) {
     notes.push(
-      advice ?? 'Members, leader changes and incidents are not recorded. --metrics-urls or --endpoints adds them.',
+      advice ??
+        'The members, leader changes and incidents of etcd are not recorded. --metrics-urls or --endpoints adds them.',
     )
   }
   const settings: Partial<ConfigCluster> = {

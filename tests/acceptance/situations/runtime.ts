@@ -100,7 +100,7 @@ export function createRuntime(cluster: Cluster) {
     if (Number.parseInt(resources.limits?.memory, 10) < neededMemoryMiB) return crashLoop(pod, 137, 'OOMKilled')
     if (!databases.has(namespace)) databases.set(namespace, settings.join())
     if (settings.length > 0 && databases.get(namespace) !== settings.join()) return crashLoop(pod, 1, 'Error')
-    const port = readinessProbe?.httpGet.port ?? listeningPort
+    const port = readinessProbe?.httpGet?.port ?? listeningPort
     if (port === listeningPort) return { reason: 'Ready' }
     const refused = `Get "http://10.244.0.1:${port}/ready": dial tcp 10.244.0.1:${port}: connect: connection refused`
     return { reason: 'NotReady', warnings: [['Unhealthy', `Readiness probe failed: ${refused}`]] }

@@ -335,7 +335,10 @@ describe('an edit whose history is missing', () => {
     ])
     expect([isComplete, caveats]).toMatchObject([
       true,
-      [{ kind: 'gap', text: expect.stringMatching(/recording began/) }],
+      [
+        { kind: 'scope', text: expect.stringMatching(/^Without an audit log/) },
+        { kind: 'gap', text: expect.stringMatching(/recording began/) },
+      ],
     ])
   })
 

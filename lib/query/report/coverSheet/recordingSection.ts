@@ -47,7 +47,11 @@ function auditLines(audit: Recording['audit']): string[] {
     return ['Unknown. No recorded part of this period is old enough for its events to have arrived.']
   if (uncovered.reduce((sum, span) => sum + lengthOf(span), 0) >= lengthOf(checked))
     return [`It has no events ${between(checked)}, so the authors of that time are unknown.`]
-  if (uncovered.length === 0) return [`It has events ${between(checked)}, without a pause of over five minutes.`]
+  if (uncovered.length === 0)
+    return [
+      `It has events ${between(checked)}, without a pause of over five minutes.`,
+      'The two minutes before this sheet was made are not checked, because their events may still arrive.',
+    ]
   return [
     `It covers only a part of the period. Authors are unknown in ${plural(uncovered.length, 'interval')}:`,
     ...uncovered.map(({ fromMs, toMs }) => `${formatUtc(fromMs)} to ${formatUtc(toMs)}`),

@@ -115,9 +115,11 @@ const holdersOfData = /^(persistentvolume(claim)?s|namespaces|customresourcedefi
 
 /** A long preview can hide a deletion, or end before it. */
 const dataWarnings = ({ objects }: ReleasePreview): string[] =>
-  objects
-    .filter(({ row, live, document }) => live && document === null && holdersOfData.test(row.resource ?? ''))
-    .map(({ title }) => `The rollback deletes ${title}, which can delete its data for good.`)
+  objects.flatMap(({ title, row, live, document, unknown }) => {
+    const mayDelete = document === null || unknown.some(({ field }) => field === null)
+    if (live === null || !mayDelete || !holdersOfData.test(row.resource ?? '')) return []
+    return `The rollback ${document === null ? 'deletes' : 'may delete'} ${title}, which can delete its data for good.`
+  })
 
 const laterChangesAdvice = ({ edits }: ReleasePreview, laterVersion: number | null): RollbackAdvice[] =>
   adviceOf(
