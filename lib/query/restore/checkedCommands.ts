@@ -108,7 +108,7 @@ const pinnedWarning =
   'After a conflict, prepare the rollback again.'
 const forceWarning = 'Run the next Helm upgrade with --force-conflicts.'
 const handoverWarning =
-  'A patch of managedFields, at the end of the file, returns the fields to Helm. It fails after another edit. Without it, the next upgrade fails with a conflict.'
+  'A patch of managedFields, at the end of the file, returns the fields to Helm. It fails after another edit. Without it, the next upgrade can fail with a conflict.'
 /** No recorded text can imitate such a line, because every other comment has a space after its `#`. */
 const handoverHeading = '# The commands read these patches of managedFields, which return the fields to Helm.\n'
 
