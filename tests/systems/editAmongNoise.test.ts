@@ -217,6 +217,10 @@ it('shows the edit again in another range, also after an older page has failed t
 it('opens an operation from the overview, and shows whole authors beside the panel', async () => {
   const { page } = await open('direct')
   await page.locator('.lately').getByRole('link', { name: 'Helm install of search, revision 1' }).click()
+  await page.getByRole('heading', { name: 'Helm install of search in' }).waitFor()
+  await page.locator('.operation-change', { hasText: 'ConfigMap' }).first().waitFor()
+  const revision = Number(page.url().match(/e\d+-(\d+)/)[1])
+  await page.goto(page.url().replace(/\/operations\/.*/, `?at=${revision}`))
   const members = page.locator('.dt-row:has(.group-member)')
   await members.filter({ hasText: 'ConfigMap' }).first().waitFor()
   const author = members.first().locator('[data-label=Author]')

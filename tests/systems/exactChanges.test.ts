@@ -204,7 +204,8 @@ it('names the edit of a network policy in a message, and says what the undo of t
       'wrote 6 other objects, which this does not undo',
     )
     const { advice, objects } = await get(`${rollback}&related=true`)
-    expect(advice.map(({ text }) => text).join('\n')).toContain('Left out: ConfigMap payroll/map-0.')
+    expect(advice.map(({ text }) => text).join('\n')).not.toContain('does not undo')
+    expect(objects.map(({ title }) => title)).toContain('ConfigMap payroll/map-0')
     expect(objects.find(({ title }) => title.endsWith('front/map-1')).after).toContain('added: later')
     const whole = await get(`clusters/${cluster}/rollback?key=${key}&at=${BigInt(revision) - 1n}`)
     expect(whole.advice.map(({ text }) => text).join('\n')).toMatch(/among them: revision \d+ by kubectl-edit/)

@@ -63,7 +63,11 @@ it('lists a killed controller manager as a problem and notifies, directly and th
 
   // Without a recording, it is unknown whether the controller manager has returned.
   await plane.stopComponents()
-  await until('the problem to be withdrawn', async () => (await problemOf('kube')) === undefined)
+  const incidents = () => get('kube/incidents?about=kubernetes')
+  await until('the caveat', async () => (await incidents()).caveats.some(({ kind }) => kind === 'outdated'))
+  expect((await incidents()).items).toContainEqual(
+    expect.objectContaining({ title: expect.stringContaining('kube-controller-manager'), to: null }),
+  )
 }, 400_000)
 
 it('names a killed scheduler in explain and Workloads', async () => {

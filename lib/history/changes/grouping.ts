@@ -41,6 +41,7 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
   const known = cache(scope.reader)
   const { automation, peopleClients } = snapshotOf(cluster, scope.nowMs)?.document ?? {}
   const people = { automation, peopleClients }
+  const settings = digestOf(cluster.id, people)
   const firstReads = firstReadsOf(cluster)
   const writes = new Map<Change['key'], number>()
   for (const { key } of items) writes.set(key, (writes.get(key) ?? 0) + 1)
@@ -69,24 +70,13 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
     const isSettled = scope.nowMs - Date.parse(item.at) > settleMs || !/helm/i.test(manager ?? 'helm')
     const age = isSettled || !isKubernetesObject(item) ? null : Math.floor(scope.nowMs / recheckMs)
     // A new redaction rule changes `redacted` or the summary, so the names of hidden fields are not served again.
-    const id = digestOf(
-      cluster.id,
-      epoch,
-      revision,
-      ordinal,
-      item.at,
-      item.by,
-      item.redacted,
-      item.summary,
-      people,
-      age,
-    )
+    const id = JSON.stringify([settings, epoch, revision, ordinal, item.at, item.by, item.redacted, item.summary, age])
     let grouping = known.get(id)
     if (grouping === undefined) {
       scope.signal?.throwIfAborted()
       grouping =
         typeof item.key === 'string' ? await groupingOf(historyOf(epoch, item.key), item, item.key, people) : {}
-      known.set(id, grouping, JSON.stringify(grouping).length)
+      known.set(id, grouping, id.length + JSON.stringify(grouping).length)
     }
     if (transaction) return { ...item, grouping: { ...grouping, ...transaction } }
     return grouping.operation || grouping.rewrite || grouping.drain ? { ...item, grouping } : item

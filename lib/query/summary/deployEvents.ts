@@ -36,7 +36,6 @@ export function deployEvent(source: Source, deploy: Work): Happening | [] {
   if (lead === undefined) return []
   const [fromMs, toMs] = [Math.min(...rollouts.map(({ startedMs }) => startedMs)), lead.endedMs]
   const change = changes.find((one) => idOfChange(one) === startOf(lead))
-  const range = `${new URLSearchParams(rangeAround(fromMs, toMs, scope.nowMs))}`
   return {
     kind: 'deploy',
     cluster: cluster.name,
@@ -44,12 +43,16 @@ export function deployEvent(source: Source, deploy: Work): Happening | [] {
     toMs,
     severity: 'info',
     isOpen: false,
-    title: deployTitle(source, deploy),
+    get title() {
+      return deployTitle(source, deploy)
+    },
     outcome: rolloutOutcome(rollouts, scope.nowMs)?.text ?? '',
-    href:
-      change !== undefined && (deploy.kind === 'operation' || isNamed(deploy))
+    get href() {
+      const range = `${new URLSearchParams(rangeAround(fromMs, toMs, scope.nowMs))}`
+      return change !== undefined && (deploy.kind === 'operation' || isNamed(deploy))
         ? operationHref(cluster.name, changeIdOf(change.row))
-        : workloadHref(cluster.name, workloadOf(lead), range),
+        : workloadHref(cluster.name, workloadOf(lead), range)
+    },
     covers: ({ changeId }) => changes.some(({ row }) => changeIdOf(row) === changeId),
     async describe() {
       const starts = new Set(rollouts.map(startOf))

@@ -39,11 +39,15 @@ export function editEvent(source: Source, work: Work, byPeople: ReadonlySet<Grou
     severity: 'info',
     isOpen: false,
     count: rows.length,
-    title: hasName ? wordsOf(source, operationName(changes)) : `${verb} ${objectsTitle(rows)}`,
+    get title() {
+      return hasName ? wordsOf(source, operationName(changes)) : `${verb} ${objectsTitle(rows)}`
+    },
     outcome: '',
-    href: isOperation
-      ? operationHref(cluster.name, id)
-      : screenHref(cluster.name, 'history', { ...rangeAround(fromMs, toMs, scope.nowMs), people: '1', at: id }),
+    get href() {
+      return isOperation
+        ? operationHref(cluster.name, id)
+        : screenHref(cluster.name, 'history', { ...rangeAround(fromMs, toMs, scope.nowMs), people: '1', at: id })
+    },
     covers,
     async describe() {
       const summary = `${hasName ? `${objectsTitle([lead.row])}: ` : ''}${await summaryOf(source, lead.row)}`

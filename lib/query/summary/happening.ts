@@ -28,6 +28,7 @@ export interface Happening {
   readonly isOpen: boolean
   readonly title: string
   readonly outcome: string
+  /** Only the listed events need it and the title, so the kinds that come in thousands have getters. */
   readonly href: string
   /** How many of its kind it stands for. The default is 1. */
   readonly count?: number
