@@ -33,6 +33,9 @@ function costOf(document: string): number {
 }
 
 function parse(text: string): unknown {
+  // Each wrong character becomes an Error, whose stack would cost more than the parsing.
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = 0
   try {
     // The library's own check for repeated keys takes quadratic time. Its warnings would print parts of the value.
     const document = parseDocument(text, {
@@ -58,5 +61,7 @@ function parse(text: string): unknown {
     return isComplete ? document.toJS() : undefined
   } catch {
     return undefined // The library throws plain errors for a wrong alias or merge, and overflows the stack for deep nesting.
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit
   }
 }
