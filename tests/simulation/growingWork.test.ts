@@ -16,7 +16,8 @@ const minutes = [120, 360]
 /** Each of these must still grow, so that an entry is removed when it is no longer needed. */
 const mayGrow = {
   'A search reads up to 2,000 values': /^\S+ q=(Aloha|zzyzx) whole/,
-  'A report lists up to 200 events, as its screen does': /^(\/api\/v1)?\/report whole/,
+  'A report lists up to 200 events, and reads each value through the deltas of its key': /^(\/api\/v1)?\/report /,
+  'A summary groups up to 300 edits by their values': /^\/api\/v1\/summary .*whole/,
   'They read up to 10,000 or 20,000 changes': /^\/(authors |fights whole|(restore-preview|recovery) .*earlyRevision)/,
   'A search examines whole summary pages, until it has a page of matches': /(name|key)=\S*node-0 q=renew/,
   "The first search for drift reads up to 200,000 of people's edits": /^\/drift$/,

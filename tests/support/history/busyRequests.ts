@@ -130,6 +130,7 @@ export async function busyRequests(get, { withPairs = true } = {}) {
     '/pod-config': [{}, { stale: 'true' }, { namespace: 'shop' }],
     '/author': [{ revision: 'editRevision' }],
     '/effects': [{ revision: 'editRevision' }, { revision: 'lateRevision' }],
+    '/change-operation': [{ id: 'editRevision' }],
     '/gitops': [{ revision: 'editRevision' }],
     '/explain': [{ key: deployment }, { key: deployment, since: 'hourAgo', at: 'to' }],
     '/workloads': [{}, { at: 'hourAgo' }, { q: 'app-0' }],

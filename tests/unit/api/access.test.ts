@@ -131,6 +131,7 @@ const inputs: Partial<Record<EndpointName, { query?: Record<string, string>; bod
   podConfig: { query: { namespace: 'shop' } },
   author: { query: { revision: '5' } },
   effects: { query: { revision: '5' } },
+  changeOperation: { query: { id: '5' } },
   explain: { query: { key: 'app/flags' } },
   gitops: { query: { revision: '5' } },
   release: { query: { namespace: 'shop', name: 'till' } },

@@ -68,6 +68,7 @@ it('has caveats in every route that reads history', async () => {
     { from: '3' },
     { q: 'web' },
     { revision: '7' },
+    { id: '7' },
     { metric: 'up' },
     { kind: 'refused' },
     { namespace: 'shop', name: 'web' },

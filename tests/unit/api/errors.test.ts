@@ -135,6 +135,7 @@ describe('a request for something that does not exist', () => {
     compare: { from: '5' },
     author: { revision: '5' },
     effects: { revision: '5' },
+    changeOperation: { id: '5' },
     restorePreview: { revision: '5' },
     explain: { key: 'a' },
     gitops: { revision: '5' },

@@ -132,6 +132,7 @@ const queries: Partial<Record<EndpointName, Record<string, string>[]>> = {
   release: [{ namespace: 'bank', name: 'web' }],
   author: [{ revision: '3' }],
   effects: [{ revision: '3' }],
+  changeOperation: [{ id: '2' }, { id: '3' }],
   gitops: [{ revision: '3' }],
 }
 

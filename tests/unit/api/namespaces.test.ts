@@ -144,15 +144,21 @@ describe('a caller limited to one namespace', () => {
     }
   })
 
-  it("gets the same author response for another namespace's change as for an unknown revision", async () => {
-    const responseFor = async (user: Caller, revision: bigint) => {
-      caller = user
-      const response = await callRoute('author', { revision: String(revision) })
-      return { status: response.status, text: (await response.text()).replaceAll(String(revision), 'REVISION') }
-    }
-    expect((await responseFor(all, foreignRevision)).status).toBe(200)
-    expect(await responseFor(limited, foreignRevision)).toEqual(await responseFor(limited, 999_999_999n))
-  })
+  it.each([
+    ['author', 'revision'],
+    ['changeOperation', 'id'],
+  ] as const)(
+    "gets the same %s response for another namespace's change as for an unknown revision",
+    async (name, parameter) => {
+      const responseFor = async (user: Caller, revision: bigint) => {
+        caller = user
+        const response = await callRoute(name, { [parameter]: String(revision) })
+        return { status: response.status, text: (await response.text()).replaceAll(String(revision), 'REVISION') }
+      }
+      expect((await responseFor(all, foreignRevision)).status).toBe(200)
+      expect(await responseFor(limited, foreignRevision)).toEqual(await responseFor(limited, 999_999_999n))
+    },
+  )
 
   it('gets the counts of authors only for its namespace', async () => {
     const countsFor = async (user: Caller, query: Record<string, string>) => {
@@ -209,6 +215,7 @@ describe('a caller limited to one namespace', () => {
       'authors',
       'changeFeed',
       'changeTimes',
+      'changeOperation',
       'deletions',
       'fights',
       // This is tested in history/drift.test.ts.

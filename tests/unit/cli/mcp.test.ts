@@ -55,7 +55,7 @@ afterAll(async () => {
 it('offers only read-only tools', async () => {
   const { tools } = await client.listTools()
   expect(tools.map(({ name }) => name).join(' ')).toBe(
-    'status summary incidents alerts workloads drift explain changes auth_changes compare diff value',
+    'status summary incidents alerts workloads drift explain changes operation auth_changes compare diff value',
   )
   expect(tools.every(({ annotations }) => annotations?.readOnlyHint)).toBe(true)
 })
@@ -105,7 +105,9 @@ it('answers questions about an object', async () => {
   expect(object.spec.template.spec.containers[0].image).toMatch(/:1$/)
   expect(object.metadata.managedFields).toBeUndefined()
   expect(await call('explain', { key })).toMatchObject({ kind: 'Deployment', name: 'thumbnailer' })
-  expect(await call('drift', {})).toMatchObject({ items: [], total: 0, isComplete: false })
+  // In the recording, one `kubectl apply` removes Argo CD's annotations from a Namespace.
+  const edit = { key: '/registry/namespaces/tmp-2', source: { tool: 'Argo CD' } }
+  expect(await call('drift', {})).toMatchObject({ items: [edit], total: 1, isComplete: false })
 })
 
 it('returns a smaller page if it would be too large, and its cursor skips nothing', async () => {

@@ -17,7 +17,9 @@ it('sends the token and retries after Retry-After', async () => {
   )
   const env = { ETCDSCOPE_URL: `${server.url}/under/`, ETCDSCOPE_TOKEN: 'esc_1' }
   expect(await runCli(['alerts'], { env })).toEqual({ code: 0, out: '', err: 'No alert is firing.\n' })
-  expect(server.requests.map(({ path }) => path)).toEqual(Array(2).fill('/under/api/v1/alerts?limit=50&state=firing'))
+  expect(server.requests.map(({ path }) => path)).toEqual(
+    Array(2).fill('/under/api/v1/alerts?limit=50&state=firing&perOperation=true'),
+  )
   expect(server.requests[0]?.headers.authorization).toBe('Bearer esc_1')
 })
 

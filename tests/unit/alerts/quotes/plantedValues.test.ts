@@ -136,6 +136,8 @@ it('has the words that format 19 stored, and omits a value once it has expired',
   }
   // Format 19 searched for problems once a minute, so it sent their alerts at other times and in other groups.
   const ofProblems = new Set(expected.alerts.filter((one) => one.annotations.problem).map(({ rule }) => rule))
+  // It also had no order and no title for grants.
+  ofProblems.add('RBACWidened')
   const comparable = (json: string) => {
     const { exact, regrouped } = Object.groupBy(sorted(json), ({ alerts = [] }) =>
       alerts.some(({ labels }) => ofProblems.has(labels.alertname)) ? 'regrouped' : 'exact',
