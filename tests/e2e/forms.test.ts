@@ -1,4 +1,3 @@
-// @module-tag gate
 // @module-tag etcd
 // @module-tag browser
 

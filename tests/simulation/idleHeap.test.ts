@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag exhaustive
 
 import { readFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'

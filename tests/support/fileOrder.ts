@@ -1,7 +1,7 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
 /** Vitest starts large files first. These run longer than their size suggests. */
-const longest = /(smoke\/demo|incidents\/metamorphic|e2e\/demo|acceptance\/\w+)\.test/
+const longest = /(smoke\/demo|incidents\/metamorphic|e2e\/(demo|charts)|postgresql\/changes|acceptance\/\w+)\.test/
 
 /** Starts the longest files first, so that no core is idle at the end. A run with `--bail` follows its arguments. */
 export class FileOrder extends BaseSequencer {

@@ -1,6 +1,5 @@
 // @module-tag etcd
 // @module-tag kubernetes
-// @module-tag gate
 
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'

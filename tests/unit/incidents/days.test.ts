@@ -1,4 +1,5 @@
 // @module-tag replay
+// @module-tag exhaustive
 
 import { describe, expect, it } from 'vitest'
 import { ProblemRecorder } from '@/lib/history/problems/record/problemRecorder'

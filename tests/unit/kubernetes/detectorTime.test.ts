@@ -1,4 +1,5 @@
 // @module-tag slow
+// @module-tag exhaustive
 
 import { expect, it } from 'vitest'
 import { mayBeCredential } from '@/lib/kubernetes/redact/credentials'
