@@ -90,7 +90,8 @@ export function progressText(
     const hasNoQuorum = lasting.some(({ kind }) => kind === 'quorum')
     return fault.kind === 'nospace' && hasNoQuorum ? 'The NOSPACE alarm is cleared' : phrasesOf(fault).over
   }
-  const ended = faults.filter(({ id, to }) => to !== null && news.ended.includes(id))
+  const ended = faults.filter(({ id, to }) => to !== null && [...news.ended, ...news.begun].includes(id))
+  if (ended.length + lasting.length === 0) return undefined
   const over = ended.map(overText)
   // A detector's title can fill a whole line.
   const shortOver = ended.filter(({ kind }) => kind !== 'other').map(overText)
@@ -100,6 +101,7 @@ export function progressText(
   ]
   // The short form names what is left too, or it would read as an all-clear.
   return {
+    ended,
     full: `${[...over, ...left].join('. ')}.`,
     short: `${[...shortOver.slice(0, 1), ...left.slice(0, 1)].join('. ')}.`,
   }

@@ -4,12 +4,15 @@ import type { Log } from '../../core/log'
 import { dayMs } from '../../core/time/lengths'
 import { Waker } from '../../core/time/scheduler'
 import type { NotificationHead, NotificationRow, NotifyWriter, StoreReader } from '../../store'
+import { isForPeople } from './channels/decryptedChannel'
 import type { Deliver } from './deliver'
 import { incidentAlertsAt, type recentIncidents } from './incidents/incidentAlerts'
 import { lateNote } from './message/lateNote'
 import type { RenderMessage } from './message/renderMessage'
+import type { WithContext } from './message/withContext'
 import { asHeard } from './outbox/asHeard'
 import { type QueuedMessage, queuedMessageOf } from './outbox/queuedMessage'
+import { redescribe } from './outbox/redescribe'
 import { RetrySchedule } from './outbox/retrySchedule'
 import { editsOf, halvesOf, type Revision, reviseMessage } from './outbox/reviseMessage'
 import { isCorrectedBy } from './outbox/takeOver'
@@ -30,6 +33,7 @@ export interface WorkerOptions {
   readonly writer: NotifyWriter
   readonly deliver: Deliver
   readonly render: RenderMessage
+  readonly contextAt: (nowMs: number) => WithContext
   readonly readIncidents?: typeof recentIncidents
   readonly clock: Clock
   readonly random: () => number
@@ -261,12 +265,14 @@ export class ChannelWorker {
         ? known.silencing
         : compileSilences(await reader.silences(nowMs - endedSilencesMs), nowMs)
     let others: Promise<QueuedMessage[]> | undefined
+    const withContext = this.#options.contextAt(nowMs)
     return {
       reader,
       route,
       silencing,
       nowMs,
       incidents: incidentAlertsAt(reader, silencing, nowMs, readIncidents),
+      describe: (message) => redescribe(message, { reader, withContext, timeZone: route.channel.timeZone, nowMs }),
       others: () => (others ??= writer.earlier(row).then((rows) => rows.flatMap((one) => queuedMessageOf(one) ?? []))),
       acceptedOf: (alertIds) => writer.acceptedOf(row.channelId, [...new Set(alertIds)]),
     }
@@ -278,7 +284,10 @@ export class ChannelWorker {
     const { key, createdMs } = row
     if (channel.fault !== null) return notSent(channel.fault)
     const readGroup = () => writer.group(channel.id, row.groupKey).then((one) => (one ? documentOf(one) : emptyGroup))
-    const message = await asHeard(await render(row, channel), revision, present, readGroup)
+    // No person compares the bodies of two attempts, so even the times and values are those of now.
+    const document = isForPeople(channel) ? await present.describe(row) : row.document
+    const rendered = await render({ ...row, document }, channel, document !== row.document)
+    const message = await asHeard(rendered, revision, present, readGroup)
     const late = await lateNote(reader, channel, message, { createdMs, nowMs: clock.nowMs() })
     return deliver(channel, { key, notification: message, externalUrl, ...(late && { late }) })
   }

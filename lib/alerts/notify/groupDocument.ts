@@ -15,8 +15,9 @@ const member = z.object({
       state: z.enum(['firing', 'over', 'acknowledged', 'resolved']),
       summary: z.string().optional(),
       wording: wording.optional(),
-      /** The start that it gave for what the summary names. */
-      fromMs: z.number().optional(),
+      /** The faults of an incident that the summary names. */
+      faultIds: z.array(z.string()).optional(),
+      laterFailures: notifiedAlert.shape.laterFailures,
       /** The run that it named. */
       run: z.string().optional(),
     })
@@ -72,6 +73,8 @@ export const groupDocument = z.object({
       downIds: z.array(z.string()).optional(),
       atMs: z.number(),
       updates: z.number(),
+      /** The failures of members that a page has named, and the time of the last page. */
+      paged: z.object({ ids: z.array(z.string()), atMs: z.number() }).optional(),
     })
     .optional(),
   /** True if a pager's critical incident stays open for the milder rest, because a new one would page. */

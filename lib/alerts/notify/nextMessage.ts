@@ -3,7 +3,7 @@ import { severityRank } from '../../format/severity'
 import { incidentRule } from '../builtin/memberRules'
 import { defaultGroupIntervalMs, type GroupDocument, type GroupMember, type GroupRules } from './groupDocument'
 import { type Causes, isSameCause, isWorse, settleMs, stepSettleMs, unknownCause } from './incidents/corrections'
-import { faultNewsTime, updateAllowedTime } from './incidents/faultNews'
+import { faultNewsTime, newFailureTime, updateAllowedTime } from './incidents/faultNews'
 import type { NotificationReason } from './notification'
 import { causesStatedFor, highestRank, knownRankOf, lastMessageOf } from './statements'
 
@@ -43,7 +43,10 @@ export function nextMessage(
   const faultNewsMs = faultNewsTime(group, unmuted, rules, causes)
   const usualMs = flushTime(group, unsent, rules, causes)
   const flushMs = usualMs === null ? null : Math.min(usualMs, faultNewsMs ?? usualMs)
+  // The page for a higher severity follows within seconds, and says the same.
+  const isRising = unmuted.some(({ alert }) => causes?.get(alert.id)?.isRising)
   const messages: { reason: NotificationReason; dueMs: number | null; isBlocked?: boolean }[] = [
+    { reason: 'firing', dueMs: newFailureTime(group, unmuted.filter(isOpen), causes), isBlocked: isRising },
     { reason: newsReason(group, unsent), dueMs: flushMs },
     { reason: 'acknowledged', dueMs: rules.isPager && isCaughtUp && isNewlyAcknowledged(unmuted) ? nowMs : null },
     { reason: 'repeat', dueMs: repeatTime(group, unmuted, rules, situation), isBlocked: waiting || !isCaughtUp },
@@ -53,7 +56,7 @@ export function nextMessage(
       dueMs: unmuted.some((one) => needsCorrection(one, group, situation))
         ? Math.max(nowMs, updateAllowedTime(group, unmuted, causes))
         : faultNewsMs,
-      isBlocked: unmuted.some(({ alert }) => causes?.get(alert.id)?.isRising),
+      isBlocked: isRising,
     },
   ]
   const due = messages.find(({ dueMs, isBlocked }) => dueMs !== null && dueMs <= nowMs && !isBlocked && !full)

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { changeRecord, isChangeEvent, severity, type Wording, wording } from '../../contract'
+import { changeRecord, incidentFault, isChangeEvent, severity, type Wording, wording } from '../../contract'
 import { endExplanationOf } from '../../format/endReasons'
 import type { AcknowledgeableAlert } from '../../store'
 import { runbookOf } from '../builtin'
@@ -7,7 +7,7 @@ import { hasQuotes, textOf } from '../rules/wording'
 
 /**
  * The format-independent content of a notification. The outbox stores it, and each sender converts it for its receiver.
- * The alerts are snapshots from the time when it was queued. They get their recorded text only when they are sent.
+ * The alerts are those of the time when it was queued. Their texts are brought up to date when it is sent.
  */
 const labels = z.record(z.string(), z.string())
 
@@ -31,6 +31,28 @@ const brief = z.object({
   stillFiring: z.string().optional(),
 })
 export type Brief = z.infer<typeof brief>
+
+/** What the texts of an alert say about etcd, for programs. */
+const state = z.object({
+  /** Absent if the members are not observed. */
+  healthyMembers: z.number().optional(),
+  /** The faults of the alert's incident that the texts name. */
+  faults: z.array(incidentFault).optional(),
+  /** The IDs of those that the title names. */
+  titleFaults: z.array(z.string()).optional(),
+  /** Absent if there is nothing to do. `caution` says how a step that pauses a member begins. */
+  step: z
+    .object({
+      faults: z.array(z.string()),
+      members: z.array(z.string()),
+      pausesMember: z.boolean(),
+      caution: z.enum(['restore', 'warn']).nullable(),
+    })
+    .optional(),
+  /** In a resolution, what else is wrong with the cluster's etcd. */
+  otherFaults: z.array(incidentFault).optional(),
+  otherAlerts: z.array(labels).optional(),
+})
 
 const changeFields = {
   /** The change that the alert's texts describe and link to. */
@@ -73,13 +95,22 @@ export const notifiedAlert = z.object({
   runbookUrl: z.string().nullable(),
   /** False for an alert about the database itself, which has no page. */
   isStored: z.boolean().optional(),
-  /** The cluster's health when the notification was queued. */
+  /** The cluster's health when the texts were written. */
   health: z.string().optional(),
   /** The likely cause or related events. Payloads and channel templates also call this field `surroundings`. */
   surroundings: z.string().optional(),
   /** When the incident or the elections began and ended. An alert fires and resolves later than that. */
   event: z.object({ fromMs: z.number(), toMs: z.number().nullable() }).optional(),
   brief: brief.optional(),
+  state: state.optional(),
+  /** What the end of an incident's alert is about. The title of its page can also name other faults. */
+  subject: z.object({ summary: z.string().optional(), faultIds: z.array(z.string()) }).optional(),
+  /** True if the alert has ended or was closed while its page was queued. */
+  isOver: z.boolean().optional(),
+  /** The members that have failed after the incident's first page, each of which has paged again. */
+  laterFailures: z.array(z.string()).optional(),
+  /** True if the message pages for one of those, although the channel knows the alert. */
+  pagesAgain: z.boolean().optional(),
   ...changeFields,
   /** For a burst, the time of `changeId`. */
   lastChangeMs: z.number().optional(),
@@ -110,7 +141,10 @@ export const notifiedAlert = z.object({
 export type NotifiedAlert = z.infer<typeof notifiedAlert>
 /** The fields of an alert that are set or replaced once its likely cause is known. */
 export type Context = Partial<
-  Pick<NotifiedAlert, 'surroundings' | 'brief' | 'summary' | 'annotations' | 'needsRecovery'>
+  Pick<
+    NotifiedAlert,
+    'surroundings' | 'brief' | 'summary' | 'annotations' | 'needsRecovery' | 'state' | 'subject' | 'event'
+  >
 >
 
 /**
@@ -134,7 +168,7 @@ export const notification = z.object({
   stillFiring: z.boolean(),
   /** The severities of the alerts that were sent to the channel and are still firing. */
   firingSeverities: z.array(severity).default([]),
-  /** How often an incident became critical again while the receiver still had it as critical. Each time must page. */
+  /** How often an incident has paged again at a severity that the receiver still had open. */
   relapses: z.number().optional(),
   /** The values of `relapses` that a pager may still have open, because this message went ahead of others. */
   skippedRelapses: z.array(z.number()).optional(),
@@ -216,7 +250,7 @@ export function withSummary(alert: NotifiedAlert, text: Wording): NotifiedAlert 
 function detailLines(alert: NotifiedAlert): string[] {
   const { health, surroundings, annotations, firing, rule, labels } = alert
   // A resolved alert omits a built-in description, because that describes the problem as ongoing.
-  const description = firing || runbookOf(rule) === null ? annotations.description : undefined
+  const description = (firing && !alert.isOver) || runbookOf(rule) === null ? annotations.description : undefined
   // For a Kubernetes object, its cause matters more than the health of etcd.
   const context = labels.kind === undefined ? [health, surroundings] : [surroundings, health]
   return [closureLine(alert), alert.brief?.progress, correctionOf(alert), ...context, description].flatMap((line) =>

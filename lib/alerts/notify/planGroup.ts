@@ -4,7 +4,7 @@ import { incidentRule } from '../builtin/memberRules'
 import { asAlertPerChange, asSeen, unsentCountOf, withChangesSent } from './events/memberChanges'
 import type { GroupDocument, GroupMember, GroupRules, Mute } from './groupDocument'
 import { causeCheckMs, isAddedTo, isBetter, isSameCause, isWorse } from './incidents/corrections'
-import { tellFaults } from './incidents/faultNews'
+import { newFailures, tellFaults } from './incidents/faultNews'
 import { isCriticalIncident, isOpen, needsCorrection, nextMessage, repeatTime, type Situation } from './nextMessage'
 import { type Notification, type NotificationReason, summaryOf, withSummary } from './notification'
 import { causesStatedFor, knownRankOf, lastMessageOf, withStatements } from './statements'
@@ -121,7 +121,7 @@ function planCorrection(
   context: GroupContext,
 ): Partial<GroupPlan> {
   const { causes, nowMs } = context
-  const { toldFaults, faultNews } = tellFaults(group, unmuted.filter(isOpen), causes, nowMs)
+  const { toldFaults, faultNews } = tellFaults(group, unmuted.filter(isOpen), causes, { nowMs, isPage: false })
   // An update about the faults states the present cause too, even if that has not settled yet.
   const isDue = (member: GroupMember) =>
     needsCorrection(member, group, context) || (faultNews !== undefined && member.outdatedSinceMs !== undefined)
@@ -190,24 +190,36 @@ function planMessage(
     return causes?.get(alert.id)?.hasEnded && rules.isChat ? 'over' : 'firing'
   }
   const included = group.members.filter((one) => !muted.has(one) || (rules.keepAlive && isOpen(one)))
+  const unmutedOpen = included.filter((one) => isOpen(one) && !muted.has(one))
+  const failed = reason === 'firing' ? newFailures(group, unmutedOpen, causes).flatMap(({ members }) => members) : []
+  const pagesAgain = (one: GroupMember) =>
+    failed.length > 0 && one.alert.rule === incidentRule && unmutedOpen.includes(one)
+  const failuresOf = (one: GroupMember) => {
+    const laterFailures = [...(one.told?.laterFailures ?? []), ...(pagesAgain(one) ? failed : [])]
+    return laterFailures.length > 0 && { laterFailures }
+  }
   const members = group.members
     .filter((one) => muted.has(one) || one.alert.firing || resendsResolution(one))
     .map((one): GroupMember => {
       const { run } = one.alert.annotations
-      const told = { ...one.told, state: stateOf(one), ...(run !== undefined && { run }) } as const
+      const told = { ...one.told, ...failuresOf(one), state: stateOf(one), ...(run !== undefined && { run }) } as const
       return muted.has(one) ? one : { ...withChangesSent(one), told, outdatedSinceMs: undefined }
     })
-  const { toldFaults, faultNews } = tellFaults(group, included, causes, nowMs)
+  const { toldFaults, faultNews } = tellFaults(group, included, causes, { nowMs, isPage: reason === 'firing' })
   const seenOf = (one: GroupMember) => (rules.keepAlive ? asAlertPerChange(one, muted.has(one)) : [asSeen(one)])
-  const withLastWord = (one: GroupMember, alert: GroupMember['alert']) =>
-    stateOf(one) === 'over' ? { ...alert, isLastWord: true } : alert
+  const marked = (one: GroupMember, alert: GroupMember['alert']) => ({
+    ...alert,
+    ...failuresOf(one),
+    ...(pagesAgain(one) && { pagesAgain: true }),
+    ...(stateOf(one) === 'over' && { isLastWord: true }),
+  })
   // Firing alerts come first, then an incident, then higher severities.
   const alerts = included
-    .flatMap((one) => seenOf(one).map((alert) => asSent({ ...one, alert: withLastWord(one, alert) }, rules)))
+    .flatMap((one) => seenOf(one).map((alert) => asSent({ ...one, alert: marked(one, alert) }, rules)))
     .map((alert) => (faultNews && alert.firing && alert.rule === incidentRule ? { ...alert, faultNews } : alert))
     .sort((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs)
   const wasCritical = openSeveritiesOf(group).includes('critical')
-  const isRelapse = wasCritical && included.some((one) => !one.told && isCriticalIncident(one))
+  const isRelapse = failed.length > 0 || (wasCritical && included.some((one) => !one.told && isCriticalIncident(one)))
   const relapses = isRelapse ? (group.relapses ?? 0) + 1 : group.relapses
   const statements = withStatements(group, alerts, causes, { atMs: nowMs })
   const open = members.filter(isOpen).map(({ alert }) => alert)
@@ -231,8 +243,7 @@ function asSent({ alert, told }: GroupMember, { keepAlive }: GroupRules): GroupM
   const known = told?.wording ?? (told?.summary === undefined ? undefined : [told.summary])
   const summary = told || keepAlive ? known : [...summaryOf(alert), ' (already over)']
   if (alert.firing || summary === undefined) return alert
-  const event = told?.fromMs !== undefined && alert.rule === incidentRule && { fromMs: told.fromMs, toMs: null }
-  return { ...withSummary(alert, summary), ...(event && { event }) }
+  return { ...withSummary(alert, summary), ...(told?.faultIds && { subject: { faultIds: told.faultIds } }) }
 }
 
 function rank({ firing, rule, severity }: GroupMember['alert']): number {

@@ -467,7 +467,7 @@ function withKnownMarked(alerts: Notification['alerts'], { members }: GroupDocum
     const member = byId.get(alert.id)
     if (member?.told?.state !== 'firing' && member?.told?.state !== 'acknowledged') return alert
     const isFurtherChange = alert.firing && unsentChangesOf(member).some(({ id }) => id === alert.change?.id)
-    return isFurtherChange ? alert : { ...alert, isKnown: true }
+    return isFurtherChange || alert.pagesAgain ? alert : { ...alert, isKnown: true }
   })
 }
 
@@ -475,15 +475,13 @@ function withKnownMarked(alerts: Notification['alerts'], { members }: GroupDocum
 function withSubjects(group: GroupDocument, sent: Notification['alerts']): GroupDocument {
   const byId = new Map(sent.map((alert) => [alert.id, alert]))
   const members = group.members.map((one): GroupMember => {
-    const [{ told, alert }, { summary, wordings, brief, event } = {}] = [one, byId.get(one.alert.id)]
+    const [{ told, alert }, { summary, wordings, brief, subject } = {}] = [one, byId.get(one.alert.id)]
     // A resolution links to the newest change, so its summary must be about that one too. A failure states how long it lasted.
     if (!told || !summary || alert.changeId || isAboutFailure(alert)) return one
     // A user's own summary does not say that an incident is over, so the resolution is still needed.
     const state = told.state === 'over' && brief && !brief.saysOver ? 'firing' : told.state
-    return {
-      ...one,
-      told: { ...told, summary, wording: wordings?.summary, state, ...(event && { fromMs: event.fromMs }) },
-    }
+    const about = { summary: subject?.summary ?? summary, wording: wordings?.summary, faultIds: subject?.faultIds }
+    return { ...one, told: { ...told, ...about, state } }
   })
   return { ...group, members }
 }

@@ -53,8 +53,8 @@ export function startNotifier(options: NotifierOptions): Notifier {
   const failureLog = new FailureLog(log)
   const failureMessage = 'cannot queue notifications'
   const stop = new AbortController()
-  const newPlanner = () =>
-    new Planner({ contextAt: (nowMs) => contextAt(options.reader, nowMs, failureLog), ...options })
+  const shared = { contextAt: (nowMs: number) => contextAt(options.reader, nowMs, failureLog), ...options }
+  const newPlanner = () => new Planner(shared)
   const render = messageRenderer(options.reader, clock, failureLog)
   let planner = newPlanner()
   let isOutdated = false
@@ -91,7 +91,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
     for (const route of routes) {
       const { id } = route.channel
       const isCoordinator = () => ownership() !== null
-      const worker = workers.get(id) ?? new ChannelWorker({ route, ...silences }, { ...options, render, isCoordinator })
+      const worker = workers.get(id) ?? new ChannelWorker({ route, ...silences }, { ...shared, render, isCoordinator })
       if (workers.has(id) && kicked.has(id)) worker.kick()
       worker.configure({ route, ...silences })
       workers.set(id, worker)

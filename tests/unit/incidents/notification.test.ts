@@ -165,7 +165,7 @@ it('a lost quorum ends while a member stays down, and a second loss notifies at 
 
 it.each([
   [140, 'Next step: Start m1 and m2 again, and remove no member.'],
-  [170, 'Next step: This condition has ended.'],
+  [170, 'Next step: Check the firewall, the server certificate and the open connections on the client port of m2.'],
 ])('an update at %i s gives the advice for a lost quorum only until it returns at 150 s', async (to, step) => {
   const lanes: Lanes = {
     m0: [

@@ -70,3 +70,5 @@ export const stepsUrlOf = (externalUrl: string, alert: NotifiedAlert): string | 
 /** Programs and mail filters read the titles of all other channels, so those keep the prefix `[FIRING:n]`. */
 export const isChat = ({ target }: DecryptedChannel) =>
   ['slack', 'teams', 'discord', 'telegram', 'ntfy'].includes(target.kind)
+
+export const isForPeople = (channel: DecryptedChannel) => isChat(channel) || channel.target.kind === 'email'

@@ -1,7 +1,7 @@
 import type { AlertMeasure, Incident } from '../../../contract'
 import { lastingFaults } from '../../../format/incidentFaults'
 import { detectorOf } from '../../../incidents/detectors'
-import { lostLeader } from '../../../incidents/explainedInputs'
+import { lostLeader, memberFailure } from '../../../incidents/explainedInputs'
 import { ruleDependencies } from '../../evaluation/dependencies'
 import { expressionOf } from '../../rules/expressionOf'
 import type { StatedCause } from './corrections'
@@ -81,5 +81,8 @@ export function explainsAsStated(
   const causes = first !== undefined && isDetected(kind) ? [{ ...first, kind, members }, ...others] : []
   return explains({ ...incident, causes }, measure, labels)
 }
+
+/** Whether a cause of this kind means that its members have failed, unlike a slow disk. */
+export const explainsFailure = (kind: string) => isDetected(kind) && detectorOf[kind].explains.includes(memberFailure)
 
 const isDetected = (kind: string): kind is keyof typeof detectorOf => Object.hasOwn(detectorOf, kind)

@@ -1,8 +1,10 @@
 import type { IncidentFault } from '../../../contract'
-import { lastingFaults } from '../../../format/incidentFaults'
+import { faultIdsOf, lastingFaults } from '../../../format/incidentFaults'
+import { isAboutQuorum } from '../../../incidents/faultEnds'
 import { incidentRule } from '../../builtin/memberRules'
 import type { GroupDocument, GroupMember, GroupRules } from '../groupDocument'
 import type { Causes } from './corrections'
+import { explainsFailure } from './explains'
 
 /** Compares the faults of an incident with those that its channel last heard of. */
 
@@ -61,23 +63,67 @@ export function updateAllowedTime(
   )
 }
 
+/**
+ * Returns the failures of members for which the channel is owed a page, although it knows their incident. What began well
+ * before the last page was in that page's count of members, even if a lost quorum hid whose fault it was.
+ */
+export function newFailures({ toldFaults }: GroupDocument, open: readonly GroupMember[], causes: Causes) {
+  const paged = toldFaults?.paged ?? toldFaults
+  if (paged === undefined) return []
+  const failures = failuresAmong(faultsAmong(open, causes))
+  return [...new Map(failures.map((fault) => [fault.id, fault])).values()].filter(
+    ({ id, from }) => !paged.ids.includes(id) && Date.parse(from) > paged.atMs - startSettleMs,
+  )
+}
+
+export function newFailureTime(group: GroupDocument, open: readonly GroupMember[], causes: Causes): number | null {
+  const times = newFailures(group, open, causes).map(({ from }) => Date.parse(from) + startSettleMs)
+  return times.length === 0 ? null : Math.min(...times)
+}
+
+/** Without a quorum no member has a leader, so that is no failure of its own. */
+function failuresAmong(faults: readonly IncidentFault[]): IncidentFault[] {
+  const lasting = lastingFaults(faults)
+  const hasQuorum = !lasting.some(isAboutQuorum)
+  return lasting.filter(({ kind }) => kind === 'down' || (kind === 'no-leader' && hasQuorum))
+}
+
+/** The faults that a page names as failures of members. A cause such as a restart loop stands for those of its member. */
+function pagedIdsOf(included: readonly GroupMember[], causes: Causes): string[] {
+  const faults = faultsAmong(included, causes)
+  const named = included
+    .flatMap(({ alert }) => causes?.get(alert.id) ?? [])
+    .filter(({ kind }) => kind !== 'quorum-lost' && explainsFailure(kind))
+  const past = faults.filter(({ kind, to }) => kind === 'down' && to !== null)
+  return [...[...failuresAmong(faults), ...past].map(({ id }) => id), ...named.flatMap(faultIdsOf)]
+}
+
 /** Notes what a message about these members says, and returns the faults whose start or end it reports. */
 export function tellFaults(
   { toldFaults }: GroupDocument,
   included: readonly GroupMember[],
   causes: Causes,
-  nowMs: number,
+  { nowMs, isPage }: { readonly nowMs: number; readonly isPage: boolean },
 ) {
   const faults = faultsAmong(included, causes)
   if (faults.length === 0) return { toldFaults, faultNews: undefined }
-  const ids = faults.flatMap(({ id, to }) => (to === null ? id : []))
+  const lasting = lastingFaults(faults).map(({ id }) => id)
   const ended = faults.flatMap(({ id, to }) => (to !== null && toldFaults?.ids.includes(id) ? id : []))
-  const begun = ids.filter((id) => toldFaults !== undefined && !toldFaults.ids.includes(id))
+  const begun = lasting.filter((id) => toldFaults !== undefined && !toldFaults.ids.includes(id))
   const downIds = faults.flatMap(({ id, kind, to }) => (to === null && kind === 'down' ? id : []))
   const hasNews =
     faults.length > 1 && newsworthy(faults, included, causes).some(({ id }) => [...ended, ...begun].includes(id))
+  // A page is critical for a loss of the quorum that is over already. The update about its end takes that severity back.
+  const isCriticalPage = included.some(({ told, alert }) => !told && alert.firing && alert.severity === 'critical')
+  const hasRest = isCriticalPage && failuresAmong(faults).length > 0
+  const passed = faults.filter(({ kind, to }) => hasRest && kind === 'quorum' && to !== null)
+  const before = toldFaults?.paged ?? toldFaults
+  const paged = isPage
+    ? { ids: [...new Set([...(toldFaults?.paged?.ids ?? []), ...pagedIdsOf(included, causes)])], atMs: nowMs }
+    : before && { ids: before.ids, atMs: before.atMs }
+  const ids = [...lasting, ...passed.map(({ id }) => id)]
   return {
-    toldFaults: { ids, downIds, atMs: nowMs, updates: (toldFaults?.updates ?? 0) + Number(hasNews) },
+    toldFaults: { ids, downIds, paged, atMs: nowMs, updates: (toldFaults?.updates ?? 0) + Number(hasNews) },
     faultNews: hasNews ? { ended, begun } : undefined,
   }
 }

@@ -126,7 +126,7 @@ export function entryLines(
 /** A built-in description presents the problem as ongoing, or repeats the summary of a change. */
 const impactOf = (alert: NotifiedAlert) =>
   alert.brief?.impact ??
-  (runbookOf(alert.rule) === null || (alert.firing && !isChangeEvent(alert))
+  (runbookOf(alert.rule) === null || (alert.firing && !alert.isOver && !isChangeEvent(alert))
     ? alert.annotations.description
     : undefined)
 

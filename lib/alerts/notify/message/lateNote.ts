@@ -2,43 +2,24 @@ import { isChangeEvent } from '../../../contract'
 import { minuteMs } from '../../../core/time/lengths'
 import { endExplanationOf } from '../../../format/endReasons'
 import { formatSpan } from '../../../format/units'
-import { clusterOf } from '../../../history/common/scope'
-import { clusterItem } from '../../../history/members/clusterItem'
 import type { StoreReader } from '../../../store'
-import { type DecryptedChannel, isChat } from '../channels/decryptedChannel'
+import { type DecryptedChannel, isForPeople } from '../channels/decryptedChannel'
 import type { Notification } from '../notification'
-import { shortHealthOf, stillFiringText } from './presentState'
 
 /** A message that has waited for this long says so. */
 const lateAfterMs = minuteMs
 
-/**
- * Says how old a delayed message is, and what has become of its alerts. Only messages for people get it, because a
- * program must receive the same body in each attempt.
- */
+/** A program gets no note, because it must receive the same body for as long as the facts are the same. */
 export async function lateNote(
   reader: StoreReader,
   channel: DecryptedChannel,
-  notification: Notification,
+  { alerts }: Notification,
   { createdMs, nowMs }: { readonly createdMs: number; readonly nowMs: number },
 ): Promise<string | undefined> {
-  if (nowMs - createdMs < lateAfterMs || !(isChat(channel) || channel.target.kind === 'email')) return undefined
-  // The age alone is better than a further delay.
-  const present = await presentOf(reader, channel, notification, nowMs).catch(() => [])
-  return [`This message is ${formatSpan(nowMs - createdMs)} old.`, ...present].filter(Boolean).join(' ')
-}
-
-async function presentOf(reader: StoreReader, { timeZone }: DecryptedChannel, { alerts }: Notification, nowMs: number) {
-  const [first] = alerts
-  if (first === undefined || alerts.some(isChangeEvent)) return []
-  const scope = { reader, nowMs, version: '' }
-  const cluster = await clusterItem(scope, await clusterOf(scope, first.cluster))
-  const stillFiring = await stillFiringText(scope, cluster)
-  return [
-    await outcomeOf(reader, alerts),
-    first.brief?.health && shortHealthOf(cluster, nowMs, timeZone),
-    (first.brief?.health || !first.firing) && stillFiring && `Still firing: ${stillFiring}`,
-  ]
+  if (nowMs - createdMs < lateAfterMs || !isForPeople(channel)) return undefined
+  // The delay alone is better than a further one.
+  const outcome = alerts.some(isChangeEvent) ? undefined : await outcomeOf(reader, alerts).catch(() => undefined)
+  return [`This message was due ${formatSpan(nowMs - createdMs)} ago.`, outcome].filter(Boolean).join(' ')
 }
 
 async function outcomeOf(reader: StoreReader, alerts: Notification['alerts']): Promise<string | undefined> {

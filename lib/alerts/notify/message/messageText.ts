@@ -65,8 +65,7 @@ export function messageText(
   const churn = ordered.filter(isChurn).map((entry) => headingOf(entry, channel, 'Also'))
   const also = [churn.some(({ label }) => label === 'Also') ? undefined : brief?.churn, ...(brief?.also ?? [])]
   const { late } = delivery
-  // The note about a delay has the newer state.
-  const stillFiring = late ? undefined : brief?.stillFiring
+  const stillFiring = brief?.stillFiring
   const progress = brief?.progress && !title.includes(brief.progress) ? brief.progress : undefined
   const notes = [
     ...(progress ? [{ label: 'Update', text: progress }] : []),

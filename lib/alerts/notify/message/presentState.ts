@@ -13,11 +13,13 @@ import { topicOf } from '../../rules/topicOf'
 import { aftermathMsOf } from '../incidents/aftermath'
 import { explains } from '../incidents/explains'
 import { recentIncidents } from '../incidents/incidentAlerts'
+import { labelsOf, type NotifiedAlert } from '../notification'
 import { minuteIn } from './zonedTime'
 
 /** Says what is true of a cluster's etcd now. */
 
 const maxNamed = 3
+const maxListed = 20
 const alertsLimit = 1_000
 const maxIncidents = 50
 /** The health label would only repeat the title of these causes. */
@@ -36,29 +38,39 @@ export function shortHealthOf(
   return `At ${minuteIn(timeZone)(nowMs)}: ${parts.join('. ')}.`
 }
 
+export const needsSpace = ({ firing, isOver, labels }: NotifiedAlert, { alarms }: Cluster) =>
+  firing &&
+  !isOver &&
+  (labels.incident !== undefined || labels.type === 'NOSPACE') &&
+  alarms.some(({ type }) => type === 'NOSPACE')
+
 /** Lists the faults of the open incidents, and the other alerts about etcd that fire. Null if there are none. */
-export async function stillFiringText(scope: Scope, cluster: Cluster): Promise<string | null> {
+export async function stillFiring(scope: Scope, cluster: Cluster) {
   if (cluster.state === 'archived') return null
   const row = await clusterOf(scope, cluster.name)
   const all = (await recentIncidents(scope.reader, row, scope.nowMs)).filter(({ to }) => to === null).sort(bySeverity)
   const open = all.filter(({ severity }) => severity !== 'info')
-  const ofIncidents = all
-    .filter(({ quietSince }) => quietSince === undefined)
-    .flatMap(({ faults = [], title, severity }) => {
-      // A member that has just failed has no alert yet, but a resolution must not read as if all of them worked.
-      if (severity === 'info') return lastingFaults(faults).filter(hasSubject).map(faultText)
-      return faults.length === 0 ? title : lastingFaults(faults).map(faultText)
-    })
-  const alerts = await scope.reader.alerts(
+  const active = all.filter(({ quietSince }) => quietSince === undefined)
+  // A member that has just failed has no alert yet, but a resolution must not read as if all of them worked.
+  const faultsOf = ({ faults, severity }: Incident) =>
+    lastingFaults(faults).filter((fault) => severity !== 'info' || hasSubject(fault))
+  const ofIncidents = active.flatMap((one) =>
+    one.severity !== 'info' && (one.faults ?? []).length === 0 ? one.title : faultsOf(one).map(faultText),
+  )
+  const firing = await scope.reader.alerts(
     { clusterId: row.id, phases: ['firing'] },
     { limit: alertsLimit, after: null },
   )
-  const ofAlerts = (await unexplainedEtcdAlerts(scope, row, alerts, open)).map(({ summary }) =>
-    summary.replace(`${cluster.name}: `, ''),
-  )
+  const alerts = await unexplainedEtcdAlerts(scope, row, firing, open)
+  const ofAlerts = alerts.map(({ summary }) => summary.replace(`${cluster.name}: `, ''))
   const texts = [...new Set([...ofIncidents, ...ofAlerts])]
+  if (texts.length === 0) return null
   const more = texts.length > maxNamed ? [`and ${texts.length - maxNamed} more`] : []
-  return texts.length === 0 ? null : `${[...texts.slice(0, maxNamed), ...more].join('; ')}.`
+  return {
+    text: `${[...texts.slice(0, maxNamed), ...more].join('; ')}.`,
+    otherFaults: active.flatMap(faultsOf),
+    otherAlerts: alerts.slice(0, maxListed).map(labelsOf),
+  }
 }
 
 async function unexplainedEtcdAlerts(

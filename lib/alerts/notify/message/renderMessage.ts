@@ -3,7 +3,6 @@ import { createBoundedCache } from '../../../core/boundedCache'
 import type { Clock } from '../../../core/clock'
 import type { FailureLog } from '../../../core/failureLog'
 import { timeOf } from '../../../core/time/instant'
-import { minuteMs } from '../../../core/time/lengths'
 import { operationsOfChanges } from '../../../history/changes/operationsOfChanges'
 import type { ClusterRow, StoreReader } from '../../../store'
 import { clusterWithId } from '../../quotes/clusterWithId'
@@ -19,6 +18,7 @@ import { shownGroupKey } from './shownGroupKey'
 export type RenderMessage = (
   message: Pick<QueuedMessage, 'key' | 'createdMs' | 'document'>,
   channel: { readonly quoteValues?: boolean | undefined },
+  isRewritten?: boolean,
 ) => Promise<Notification>
 
 /** Any other alert is complete when it is queued, so a page about etcd needs no read of the history. */
@@ -38,7 +38,7 @@ export function messageRenderer(
 ): RenderMessage {
   // A program must receive the same body in each attempt, unless the rules have changed.
   const attempts = createBoundedCache<string, NotifiedAlert[]>(cacheBytes)
-  return async ({ key, createdMs, document }, { quoteValues = false }) => {
+  return async ({ key, createdMs, document }, { quoteValues = false }, isRewritten = false) => {
     const first = document.alerts.find(quotesHistory)
     if (first === undefined) return document
     const found = await bestEffort<{ cluster: ClusterRow; version: number } | null>(
@@ -50,7 +50,8 @@ export function messageRenderer(
     })
     const id = `${key} ${quoteValues} ${found?.version}`
     const options = { reader, nowMs: clock.nowMs(), createdMs, quoteValues, failureLog }
-    const alerts = attempts.get(id) ?? (await renderAlerts(options, found?.cluster ?? null, document.alerts))
+    const known = isRewritten ? undefined : attempts.get(id)
+    const alerts = known ?? (await renderAlerts(options, found?.cluster ?? null, document.alerts))
     attempts.set(id, alerts, 2_000 * alerts.length)
     const texts = bestEffort<readonly unknown[]>(failureLog, 'cannot check the group key of a notification')
     const readTexts = async (ids: number[]) => found && texts('', () => reader.earlierTexts(found.cluster, { ids }))
@@ -95,10 +96,11 @@ async function renderAlerts(options: Options, cluster: ClusterRow | null, alerts
   const changesOf = (alert: NotifiedAlert) =>
     changes(`${alert.id} ${alert.changeId}`, async (row) => describedChanges(reader, row, alert, await ruleOf(alert)))
   const explanations = reading<Context | null>('cannot add the cause to a notification')
-  // A message that has waited explains the failure as it was.
-  const at = nowMs - createdMs < minuteMs ? 'now' : timeOf(createdMs)
+  // A failure that is over has no cause any more, so it is explained as it was.
   const explanationOf = (alert: NotifiedAlert) =>
-    explanations(alert.id, ({ name }) => objectContext(scope, { ...alert, cluster: name }, at, quoteValues))
+    explanations(alert.id, ({ name }) =>
+      objectContext(scope, { ...alert, cluster: name }, alert.isOver ? timeOf(createdMs) : 'now', quoteValues),
+    )
 
   async function renderAlert(queued: NotifiedAlert): Promise<NotifiedAlert> {
     if (!quotesHistory(queued)) return queued

@@ -27,5 +27,5 @@ export function withRuleTexts(alert: NotifiedAlert, rule: AlertRuleInput | undef
     .join(' ')
   const ruleStep = caution ? `${caution} ${builtIn?.nextStep}` : builtIn?.nextStep
   const next = brief?.next ? [brief.next, own('runbook')].join(' ').trim() : (own('runbook') ?? ruleStep)
-  return { ...brief, ...(impact && { impact }), next }
+  return { ...brief, ...(impact && { impact }), next: alert.isOver ? undefined : next }
 }

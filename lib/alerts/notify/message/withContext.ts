@@ -1,17 +1,16 @@
-import { type Cluster, type Incident, isChangeEvent } from '../../../contract'
+import { type Cluster, isChangeEvent } from '../../../contract'
 import type { FailureLog } from '../../../core/failureLog'
 import {
   clusterHealth,
   clusterProblems,
   formatHealth,
+  memberCountBeside,
   memberCountMissingFrom,
   quotaProblems,
   timeToQuota,
 } from '../../../format/clusterHealth'
 import { unhedgedTitle } from '../../../format/incident'
-import { progressText } from '../../../format/incidentFaults'
-import { pauseCaution } from '../../../format/pauseCaution'
-import { needsRecovery } from '../../../format/recovery/needsRecovery'
+import { type PauseCaution, pauseCaution } from '../../../format/pauseCaution'
 import { severityRank } from '../../../format/severity'
 import { clusterOf } from '../../../history/common/scope'
 import { clusterItem } from '../../../history/members/clusterItem'
@@ -19,20 +18,18 @@ import { presentOf } from '../../../members/presentOf'
 import type { StoreReader } from '../../../store'
 import { builtInNamed } from '../../builtin'
 import { quotaFullSummary } from '../../builtin/databaseRules'
-import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { labelsAsShown } from '../../evaluation/shownNames'
 import { topicOf } from '../../rules/topicOf'
-import { hasCauseEnded } from '../incidents/corrections'
 import { countsLeaderChanges, explains } from '../incidents/explains'
 import { recentIncidents } from '../incidents/incidentAlerts'
-import { type Context, correctionOf, type NotificationReason, type NotifiedAlert } from '../notification'
+import { presentIncident } from '../incidents/presentIncident'
+import type { Context, NotificationReason, NotifiedAlert } from '../notification'
 import { bestEffort } from './bestEffort'
 import { type EventTimes, eventTimes } from './eventTimes'
 import { explain } from './explain'
-import { incidentBrief } from './incidentBrief'
-import { causeLine, incidentText } from './incidentText'
-import { incidentTitleLength } from './messageText'
-import { shortHealthOf, stillFiringText } from './presentState'
+import { endedIncidentContext, firingIncidentContext } from './incidentContext'
+import { causeLine } from './incidentText'
+import { needsSpace, shortHealthOf, stillFiring } from './presentState'
 import { quotesHistory } from './renderMessage'
 import { ruleFinder, withRuleTexts } from './ruleTexts'
 import { clockIn, dateTimeIn } from './zonedTime'
@@ -50,10 +47,12 @@ export type WithContext = (
 ) => Promise<NotifiedAlert>
 
 const problemsLimit = 3
+/** An incident has the end of a fault well within this time. */
+const recentMs = 120_000
 
 /**
- * Adds the cluster's health to the alerts of one planning cycle, and the likely cause to those that are firing. Both
- * are read when a notification is queued, so they are current for a repeat too. A part that cannot be read in time is
+ * Adds the cluster's health at one time to alerts, and the likely cause to those that are firing. It replaces what an
+ * earlier call has added, so it describes a message when it is queued and again if it has waited. A part that cannot be read in time is
  * omitted, because a notification without context is better than none. The cause of a failing object has recorded
  * text, so `renderMessage` adds that.
  */
@@ -65,161 +64,112 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
   const ruleOf = ruleFinder(reader)
   const times = bestEffort<EventTimes>(failureLog, 'cannot add the times of an event to a notification')
   const timesOf = (alert: NotifiedAlert) => {
-    const { cluster, rule, threshold, activeMs, endsMs, labels, value, evaluatedMs } = alert
+    const { cluster, rule, threshold, activeMs, endsMs, value, evaluatedMs } = alert
     const duration = alert.unit === 'seconds' && [value, evaluatedMs]
-    const key = [cluster, rule, threshold, activeMs, endsMs, labels.incident, duration, alert.event]
-    return times(JSON.stringify(key), async () =>
+    return times(JSON.stringify([cluster, rule, threshold, activeMs, endsMs, duration]), async () =>
       eventTimes(reader, await clusterOf(scope, cluster), alert, (await ruleOf(alert))?.measure),
     )
   }
-  const explained = async (
-    alert: NotifiedAlert,
-    cluster: Cluster,
-    isUpdate: boolean,
-    { timeZone }: Message,
-  ): Promise<Context | null> => {
-    const clock = clockIn(timeZone)
-    const rule = await ruleOf(alert)
-    const row = await clusterOf(scope, cluster.name)
-    if (rule === undefined) return null
-    // Replace the summary too, because the cause or forecast may have changed since the rule was evaluated.
-    const summarized = (text: string) => {
-      const summary = `${cluster.name}: ${text}`
-      return { summary, annotations: { ...alert.annotations, summary } }
-    }
-    if (alert.labels.incident === undefined) {
-      // An alert is sent apart from a less severe incident, which its receiver may never have been told about.
-      const milder = (await recentIncidents(reader, row, nowMs).catch(() => [])).find(
-        (one) =>
-          one.to === null &&
-          severityRank[one.severity] < severityRank[alert.severity] &&
-          !countsLeaderChanges(rule.measure) &&
-          explains(one, rule.measure, labelsAsShown(alert)),
-      )
-      const own = await explain({ reader, row, cluster, rule, alert, nowMs, clock })
-      const cause = milder && causeLine(milder)
-      const surroundings = [cause, own?.surroundings].filter(Boolean).join('\n')
-      const [first] = milder?.causes ?? []
-      const brief = cause
-        ? { cause: `${unhedgedTitle(milder)}.`, next: first?.firstStep ?? first?.nextStep }
-        : own?.brief
-      const forecast = rule.annotations.summary === quotaFullSummary ? timeToQuota(cluster, nowMs) : null
-      return surroundings
-        ? { surroundings, brief, ...(forecast && summarized(`database full in ${forecast.left}`)) }
-        : null
-    }
-    const incident = (await recentIncidents(reader, row, nowMs)).find(({ id }) => id === alert.labels.incident)
-    if (incident === undefined) return null
-    // The cluster's status shows a disarmed alarm some seconds before the incident does.
-    const isDisarmed =
-      incident.causes[0]?.kind === 'quota-exceeded' &&
-      cluster.state === 'live' &&
-      cluster.alarmsKnown &&
-      cluster.alarms.length === 0
-    const title =
-      (incident.to ?? incident.quietSince) || (isDisarmed && incident.causes[0]?.fact)
-        ? `${incident.title} (already over)`
-        : incident.title
-    // A critical alert ends seconds after its part of the incident. Its resolution must not get the title of the rest.
-    const isEnding =
-      severityRank[incident.severity] < severityRank[alert.severity] && !(incident.to ?? incident.quietSince)
-    const { summary, annotations } =
-      rule.annotations.summary === incidentSummary && !isEnding ? summarized(title) : alert
-    // The incident's own text replaces the rule's generic description.
-    const specific = Object.entries(annotations).filter(([, text]) => text !== incidentDescription)
-    const recovery = incident.to === null && needsRecovery(incident) && { needsRecovery: true }
-    const isOutdated = isDisarmed || (isUpdate && hasCauseEnded(incident))
-    const shown = isOutdated ? withoutAdvice(incident) : incident
-    // A summary that the title cuts is repeated in the text.
-    const isCut = `[critical] ${summary}`.length > incidentTitleLength
-    const heading = [
-      summary,
-      isCut && summary,
-      correctionOf(alert),
-      recovery && 'Recovery: URL',
-      needsSpace(alert, cluster) && 'Steps: URL',
-    ]
-      .filter(Boolean)
-      .join(' ')
-    const saysOver = title !== incident.title && rule.annotations.summary === incidentSummary
-    const progress = alert.faultNews && progressText(incident.faults ?? [], alert.faultNews)
-    const brief = {
-      ...incidentBrief(shown, shortHealthOf(cluster, nowMs, timeZone, incident.causes[0]?.kind), heading, nowMs),
-      saysOver,
-      // The text about the progress names every fault that lasts.
-      ...(progress && { progress: progress.full, shortProgress: progress.short, also: [] }),
-    }
-    return {
-      surroundings: incidentText(shown, clock),
-      brief,
-      summary,
-      annotations: Object.fromEntries(specific),
-      ...recovery,
-    }
+  const ofIncident = async (alert: NotifiedAlert, cluster: Cluster, isUpdate: boolean, { timeZone }: Message) => {
+    const [rule, row] = [await ruleOf(alert), await clusterOf(scope, cluster.name)]
+    const found = await reader.incident(row, alert.labels.incident ?? '')
+    if (found === null) return null
+    const newIds = alert.pagesAgain ? alert.faultNews?.begun : []
+    const states = found.record.isOpen ? await reader.memberStates(row, nowMs - recentMs, nowMs) : []
+    const incident = presentIncident(found.record, { present: presentOf(row, nowMs), states, nowMs }, newIds)
+    if (!alert.firing) return endedIncidentContext({ alert, incident, nowMs })
+    return rule ? firingIncidentContext({ alert, incident, rule, cluster, isUpdate, timeZone, nowMs }) : null
   }
-  const remainders = bestEffort<string | null>(failureLog, 'cannot add what still fires to a notification')
-  const cautions = bestEffort<string | null>(failureLog, 'cannot check the fault tolerance for a step')
-  const cautionFor = ({ rule, cluster }: NotifiedAlert) =>
-    builtInNamed(rule)?.pausesMember
-      ? cautions(
-          cluster,
-          async () => pauseCaution(presentOf(await reader.cluster(cluster), nowMs)?.members ?? [])?.text ?? null,
-        )
-      : null
-  const withContext: WithContext = async (alert, reason, message = { alerts: [alert] }) => {
-    const isUpdate = reason === 'updated'
-    const cluster = await clusters(alert.cluster, async () => clusterItem(scope, await clusterOf(scope, alert.cluster)))
-    if (cluster === null) return alert
+  const ofRule = async (alert: NotifiedAlert, cluster: Cluster, { timeZone }: Message): Promise<Context | null> => {
+    const [rule, row] = [await ruleOf(alert), await clusterOf(scope, cluster.name)]
+    if (rule === undefined) return null
+    // An alert is sent apart from a less severe incident, which its receiver may never have been told about.
+    const milder = (await recentIncidents(reader, row, nowMs).catch(() => [])).find(
+      (one) =>
+        one.to === null &&
+        severityRank[one.severity] < severityRank[alert.severity] &&
+        !countsLeaderChanges(rule.measure) &&
+        explains(one, rule.measure, labelsAsShown(alert)),
+    )
+    const own = await explain({ reader, row, cluster, rule, alert, nowMs, clock: clockIn(timeZone) })
+    const cause = milder && causeLine(milder)
+    const surroundings = [cause, own?.surroundings].filter(Boolean).join('\n')
+    const [first] = milder?.causes ?? []
+    const brief = cause ? { cause: `${unhedgedTitle(milder)}.`, next: first?.firstStep ?? first?.nextStep } : own?.brief
+    // The forecast may have changed since the rule was evaluated.
+    const forecast = rule.annotations.summary === quotaFullSummary ? timeToQuota(cluster, nowMs) : null
+    const summary = forecast && `${cluster.name}: database full in ${forecast.left}`
+    if (!surroundings) return null
+    return { surroundings, brief, ...(summary && { summary, annotations: { ...alert.annotations, summary } }) }
+  }
+  const remainders = bestEffort<Awaited<ReturnType<typeof stillFiring>>>(
+    failureLog,
+    'cannot add what still fires to a notification',
+  )
+  const cautions = bestEffort<PauseCaution | null>(failureLog, 'cannot check the fault tolerance for a step')
+  const cautionFor = ({ cluster }: NotifiedAlert) =>
+    cautions(cluster, async () => pauseCaution(presentOf(await reader.cluster(cluster), nowMs)?.members ?? []))
+
+  /** What has ended keeps the cause and the times that it was queued with. */
+  function contextOf(alert: NotifiedAlert, cluster: Cluster, isUpdate: boolean, message: Message) {
     const { incident, member = null } = alert.labels
-    const subject = incident ?? member
-    const key = JSON.stringify([
-      alert.cluster,
-      alert.rule,
-      alert.severity,
-      alert.startsMs,
-      subject,
-      isUpdate && [alert.earlierCause],
-      alert.faultNews,
-      message.timeZone,
-    ])
+    if (isChangeEvent(alert)) return null
+    if (alert.isOver || (!alert.firing && (alert.brief !== undefined || incident === undefined))) {
+      const { surroundings, brief: { cause, evidence, also } = {}, state: { faults, titleFaults } = {} } = alert
+      return {
+        ...(surroundings && { surroundings }),
+        brief: { cause, evidence, also },
+        state: { ...(faults && { faults, titleFaults }) },
+      }
+    }
+    if (incident !== undefined) {
+      const key = [alert.id, isUpdate && [alert.earlierCause], alert.faultNews, alert.pagesAgain, alert.subject]
+      const id = JSON.stringify([...key, alert.firing, message.timeZone])
+      return explanations(id, () => ofIncident(alert, cluster, isUpdate, message))
+    }
+    const key = [alert.cluster, alert.rule, alert.severity, alert.startsMs, member, message.timeZone]
+    return explanations(JSON.stringify(key), () => ofRule(alert, cluster, message))
+  }
+
+  return async (given, reason, message = { alerts: [given] }) => {
+    const cluster = await clusters(given.cluster, async () => clusterItem(scope, await clusterOf(scope, given.cluster)))
+    const rule = await ruleOf(given).catch(() => undefined)
+    const withStep = async (alert: NotifiedAlert): Promise<NotifiedAlert> => {
+      if (!alert.firing || quotesHistory(alert)) return alert
+      const pauses = builtInNamed(alert.rule)?.pausesMember && !alert.isOver
+      const caution = pauses ? await cautionFor(alert) : null
+      const step = { faults: [], members: [], pausesMember: true, caution: caution?.kind ?? null }
+      return {
+        ...alert,
+        brief: withRuleTexts(alert, rule, caution?.text ?? null),
+        ...(pauses && !alert.brief?.next && { state: { ...alert.state, step } }),
+      }
+    }
+    // A message that was described before keeps its texts if nothing can be read now.
+    if (cluster === null) return given.brief ? given : withStep(given)
+    const context: Context | null = await contextOf(given, cluster, reason === 'updated', message)
+    if (context === null && given.brief && given.labels.incident !== undefined) return given
+    const { surroundings, brief, state, needsRecovery, needsSpace: _, ...alert } = given
     const isChange = isChangeEvent(alert)
-    const rule = await ruleOf(alert).catch(() => undefined)
     const isAboutEtcd = rule !== undefined && !['keys', 'recording'].includes(topicOf(rule.measure))
     const health = isAboutEtcd ? shortHealthOf(cluster, nowMs, message.timeZone) : undefined
-    const explanation =
-      alert.firing && !isChange ? await explanations(key, () => explained(alert, cluster, isUpdate, message)) : null
-    const hasEnded = !alert.firing && !isChange
-    const isResolution = hasEnded && reason !== 'test' && !message.alerts[0]?.firing
-    const stillFiring = isResolution ? await remainders(alert.cluster, () => stillFiringText(scope, cluster)) : null
-    return {
+    const isResolution = !alert.firing && !isChange && reason !== 'test' && !message.alerts[0]?.firing
+    const left = isResolution ? await remainders(alert.cluster, () => stillFiring(scope, cluster)) : null
+    const { text: leftText, ...others } = left ?? {}
+    const hasCount = isAboutEtcd && memberCountBeside('', cluster) !== null
+    const isLost = alert.firing && !alert.isOver && cluster.quorum.state === 'lost'
+    const stated = { ...(hasCount && { healthyMembers: cluster.quorum.healthy }), ...context?.state, ...others }
+    const { needsRecovery: isDamaged, state: __, ...texts } = context ?? {}
+    return withStep({
       ...alert,
-      health: healthLine(cluster, nowMs, explanation?.surroundings ?? '', message.timeZone),
-      ...(alert.firing && cluster.quorum.state === 'lost' && { needsRecovery: true }),
+      health: healthLine(cluster, nowMs, context?.surroundings ?? '', message.timeZone),
+      ...((isLost || isDamaged) && { needsRecovery: true }),
       ...(needsSpace(alert, cluster) && { needsSpace: true }),
-      ...explanation,
-      brief: { health, ...explanation?.brief, ...(stillFiring && { stillFiring }) },
-      ...(!isChange && (await timesOf(alert))),
-    }
-  }
-  return async (given, reason, message) => {
-    const alert = await withContext(given, reason, message)
-    if (!alert.firing || quotesHistory(alert)) return alert
-    const rule = await ruleOf(alert).catch(() => undefined)
-    return { ...alert, brief: withRuleTexts(alert, rule, await cautionFor(alert)) }
-  }
-}
-
-const needsSpace = ({ firing, labels }: NotifiedAlert, { alarms }: Cluster) =>
-  firing &&
-  (labels.incident !== undefined || labels.type === 'NOSPACE') &&
-  alarms.some(({ type }) => type === 'NOSPACE')
-
-/** The advice for a condition that has ended can contradict the repair that is under way. */
-function withoutAdvice(incident: Incident): Incident {
-  const nextStep = 'This condition has ended. Open the incident to see what is left to do.'
-  return {
-    ...incident,
-    causes: incident.causes.map((cause) => ({ ...cause, check: null, nextStep, firstStep: nextStep })),
+      ...texts,
+      brief: { health, ...context?.brief, ...(leftText && { stillFiring: leftText }) },
+      ...((isAboutEtcd || left) && { state: stated }),
+      ...(!isChange && alert.labels.incident === undefined && brief === undefined && (await timesOf(alert))),
+    })
   }
 }
 

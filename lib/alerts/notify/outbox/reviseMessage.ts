@@ -3,6 +3,7 @@ import type { NotificationEdit } from '../../../store'
 import { isUpdate, type Notification, type NotifiedAlert } from '../notification'
 import { resendMs } from '../senders/alertmanager'
 import { announcesChange, isTrigger, type QueuedMessage } from './queuedMessage'
+import { statesTheSame } from './redescribe'
 import { takeOver } from './takeOver'
 import { judgeFiring, judgeOfEnds, type Present, type Verdict } from './verdicts'
 
@@ -24,7 +25,9 @@ export interface Revision {
 
 export async function reviseMessage(stored: QueuedMessage, outer: Present, newKey: () => string): Promise<Revision> {
   const earlier = stored.state === 'waiting' ? await outer.others() : []
-  const { message, rests: left } = takeOver(stored.document, earlier, outer.route.rules)
+  const { message: planned, rests: left } = takeOver(stored.document, earlier, outer.route.rules)
+  const described = await outer.describe({ ...stored, document: planned })
+  const message = statesTheSame(planned, described) ? planned : described
   // A receiver that deduplicates by the key must not take other content for a retry.
   const rests = left.map((rest, at) =>
     isDeepStrictEqual(rest.document, earlier[at]?.document) ? rest : { ...rest, key: newKey() },

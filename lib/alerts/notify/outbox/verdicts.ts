@@ -4,7 +4,7 @@ import type { StoreReader } from '../../../store'
 import { labelsOfChange } from '../events/memberChanges'
 import { firingAlerts } from '../firingAlerts'
 import type { IncidentAlerts } from '../incidents/incidentAlerts'
-import type { NotifiedAlert } from '../notification'
+import type { Notification, NotifiedAlert } from '../notification'
 import { isQuiet, quietStepMs } from '../quietHours'
 import type { ChannelRoute } from '../routes'
 import type { Silencing } from '../silencing'
@@ -27,6 +27,8 @@ export interface Present {
   readonly nowMs: number
   /** When the receiver last accepted a message about each of these alerts. It has not heard of the others. */
   acceptedOf(alertIds: readonly string[]): Promise<ReadonlyMap<string, number>>
+  /** Returns the message with the texts that are true now. */
+  describe(message: QueuedMessage): Promise<Notification>
   /** The other messages of the group that were set aside. */
   others(): Promise<readonly QueuedMessage[]>
 }
@@ -56,8 +58,8 @@ export async function judgeFiring(alert: NotifiedAlert, row: QueuedMessage, pres
   }
   const stored = await reader.alert(alert.id)
   const endsMs = stored === null ? row.createdMs : stored.endsMs
-  // A receiver that was only down gets the history in order. Otherwise the end says what had happened, if one follows.
-  const isHistory = row.state === 'waiting' || (row.state === 'held' && !alert.isKnown)
+  // A receiver that was only down still gets its page, in the past tense. Otherwise the end says what had happened.
+  const isHistory = row.state !== 'rejected' && !alert.isKnown
   const hasNoEnd = alert.isLastWord || (!route.rules.sendResolved && !alert.isKnown)
   if (endsMs !== null) {
     if (!(isHistory || hasNoEnd) || untilMs !== null || silencing.covers(alert.labels, endsMs)) return drop

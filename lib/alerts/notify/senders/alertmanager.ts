@@ -24,7 +24,7 @@ export const sendAlertmanager: Sender<'alertmanager'> = async (
 ) => {
   const { url } = channel.target
   const nowMs = network.nowMs()
-  const alerts = notification.alerts.map((alert) => postable(alert, externalUrl, nowMs))
+  const alerts = notification.alerts.flatMap(withLaterFailures).map((alert) => postable(alert, externalUrl, nowMs))
   let outcome: SendOutcome = sent(null, 'Nothing to send.')
   for (let from = 0; from < alerts.length; from += alertsPerRequest) {
     outcome = await postJson(
@@ -39,6 +39,12 @@ export const sendAlertmanager: Sender<'alertmanager'> = async (
   }
   return outcome
 }
+
+/** Alertmanager notifies only for new labels, so each member that fails during an incident gets a copy of its alert. */
+const withLaterFailures = (alert: NotifiedAlert): NotifiedAlert[] => [
+  alert,
+  ...(alert.laterFailures ?? []).map((name) => ({ ...alert, labels: { ...alert.labels, failed_member: name } })),
+]
 
 /** Accepts either the base URL of an Alertmanager or the full API URL. */
 function alertsUrl(configured: string): string {

@@ -29,7 +29,7 @@ export function incidentSteps(notification: Notification): IncidentStep[] {
   })
   const beforeRelapse = [...new Set([relapses - 1, ...skippedRelapses])]
     .filter((relapse) => relapse >= 0 && relapse !== relapses)
-    .map((relapse) => step('resolve', 'critical', relapse))
+    .flatMap((relapse) => [step('resolve', 'critical', relapse), step('resolve', 'warning', relapse)])
   const highest = highestFiringSeverity(notification)
   if (highest === null) return [...severities.map((severity) => step('resolve', severity)), ...beforeRelapse]
   if (reason === 'acknowledged') return [step('acknowledge', highest)]
@@ -53,7 +53,7 @@ export const pagerKeysOf = (groupKey: string) =>
 
 function keyOf(groupKey: string, severity: Severity, relapse: number): string {
   // The critical key has no severity suffix, for compatibility with incidents that earlier versions opened.
-  const critical = relapse === 0 ? groupKey : `${groupKey}\ncritical\n${relapse}`
-  const identity = severity === 'critical' ? critical : `${groupKey}\n${severity}`
+  const first = severity === 'critical' ? groupKey : `${groupKey}\n${severity}`
+  const identity = relapse === 0 || severity === 'info' ? first : `${groupKey}\n${severity}\n${relapse}`
   return `etcdscope-${createHash('sha256').update(identity).digest('hex').slice(0, 40)}`
 }

@@ -83,6 +83,7 @@ function webhookBody(channel: ChannelOf<'webhook'>, delivery: Delivery) {
       threshold: alert.threshold,
       comparison: alert.comparison,
       unit: alert.unit,
+      ...(alert.state && { state: { ...alert.state, ...(alert.isOver && { isOver: true }) } }),
       ...(alert.changeId !== undefined && { changeURL: changeUrlOf(externalUrl, alert) }),
       ...(alert.needsRecovery && { recoveryURL: recoveryUrlOf(externalUrl, alert) }),
       ...(alert.needsSpace && { stepsURL: stepsUrlOf(externalUrl, alert) }),

@@ -137,9 +137,9 @@ describe('a message that waited for its receiver', () => {
   it.each([
     [true, 'Its alert has ended since.'],
     [false, 'Its alert still fires.'],
-  ])('says in a chat how old it is, and whether it is over (%s)', async (hasEnded, outcome) => {
+  ])('says in a chat when it was due, and whether it is over (%s)', async (hasEnded, outcome) => {
     expect(await textAfter(slack, 8 * minuteMs, hasEnded)).toContain(
-      ` (delayed)\nDelayed: This message is 8 min old. ${outcome}`,
+      ` (delayed)\nDelayed: This message was due 8 min ago. ${outcome}`,
     )
   })
 

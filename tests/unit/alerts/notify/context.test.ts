@@ -433,6 +433,7 @@ describe('a notification', () => {
       expect(await withContext(overrides)).toEqual({
         ...alert,
         ...overrides,
+        ...(overrides.firing === false && { state: { healthyMembers: 3 } }),
         brief: expect.not.objectContaining({ cause: expect.anything() }),
         health: expect.stringContaining('3 of 3'),
       })

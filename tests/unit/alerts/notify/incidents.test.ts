@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest'
 import { bodyOf, filterForRule, newChannel } from '@/app/_screens/alerts/channels/channelDraft'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { explains } from '@/lib/alerts/notify/incidents/explains'
-import { startOfAlert } from '@/lib/alerts/notify/message/eventTimes'
 import { incidentText } from '@/lib/alerts/notify/message/incidentText'
 import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
 import { topicOf } from '@/lib/alerts/rules/topicOf'
@@ -411,13 +410,4 @@ describe('the critical alert of a member without a leader', () => {
   ])('is sent if %s', async (_, channel, member) => {
     expect((await partitioned(channel, member)).sent()).toContain('firing [noLeader] []')
   })
-})
-
-it('dates a critical alert from its own fault, and the rest of the incident from its start', async () => {
-  const faults = [
-    { id: 'member m1', kind: 'down', members: ['m1'], from: '2026-01-01T00:00:00Z', to: null },
-    { id: 'quota-exceeded', kind: 'nospace', members: [], from: '2026-01-01T00:02:00Z', to: null },
-  ]
-  const startOf = (severity: string) => startOfAlert({ from: faults[0].from, faults }, { severity, firing: true })
-  expect([startOf('critical'), startOf('warning')]).toEqual([faults[1].from, faults[0].from])
 })

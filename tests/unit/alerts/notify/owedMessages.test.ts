@@ -90,7 +90,7 @@ describe('after rejections', () => {
   })
 
   it.each([
-    [hourMs, ['+a']],
+    [hourMs, ['+a over']],
     [25 * hourMs, []],
   ])('a channel without resolutions hears of an alert that ended %i ms before its repair', async (ms, expected) => {
     const { fire, end, respond, repair, wait, heard } = await running(chat, { sendResolved: false })

@@ -56,7 +56,8 @@ async function messagesOf(recording, rules = ['etcdIncident', 'etcdUnexplainedLe
   const { document } = recording.snapshot
   const members = document.members.map((one) => {
     const { state } = states.find(({ name }) => name === one.name) ?? {}
-    return { ...one, healthy: state === 'leader' || state === 'follower', isLeader: state === 'leader' }
+    const response = state === 'down' && { latencyMs: null, revision: null }
+    return { ...one, ...response, healthy: state === 'leader' || state === 'follower', isLeader: state === 'leader' }
   })
   await db.writer.writeStatusDocument(cluster, {
     ...recording.snapshot,

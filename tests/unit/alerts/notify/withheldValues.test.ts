@@ -73,6 +73,7 @@ async function queued({ reader, databaseUrl, nowMs }, channels) {
       newKey: () => crypto.randomUUID(),
       ...options,
       render: messageRenderer(reader, { nowMs: () => nowMs }, new FailureLog(expect.fail)),
+      contextAt: (atMs) => contextAt(reader, atMs, new FailureLog(expect.fail)),
       isCoordinator: () => true,
     })
     onTestFinished(() => worker.stop())

@@ -1,0 +1,173 @@
+import type { AlertRuleInput, Cluster, Incident, IncidentFault } from '../../../contract'
+import { removalText } from '../../../format/endReasons'
+import { faultLine, faultText, lastingFaults, progressText } from '../../../format/incidentFaults'
+import { needsRecovery } from '../../../format/recovery/needsRecovery'
+import { formatSpan } from '../../../format/units'
+import { criticalFaultsOf } from '../../../incidents/faultEnds'
+import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
+import { hasCauseEnded } from '../incidents/corrections'
+import { faultsOfCause, isRepaired, type PresentIncident } from '../incidents/presentIncident'
+import { type Context, correctionOf, type NotifiedAlert } from '../notification'
+import { incidentBrief } from './incidentBrief'
+import { incidentText } from './incidentText'
+import { incidentTitleLength } from './messageText'
+import { needsSpace, shortHealthOf } from './presentState'
+import { clockIn } from './zonedTime'
+
+/** Words the alert of an incident. Its texts and its `state` are made from the same faults. */
+
+interface Input {
+  readonly alert: NotifiedAlert
+  readonly incident: PresentIncident
+  readonly rule: AlertRuleInput
+  readonly cluster: Cluster
+  readonly isUpdate: boolean
+  readonly timeZone: string | undefined
+  readonly nowMs: number
+}
+
+const idsOf = (faults: readonly IncidentFault[]) => faults.map(({ id }) => id)
+
+/** Selects what the alert's title is about. A critical one also says why it is critical, if what is left is not. */
+function focusOf({ alert, incident: present, cluster }: Input) {
+  const { faults, whole } = present
+  const [cause] = present.causes
+  // The cluster's status shows a disarmed alarm even if the incident has no fault for it.
+  const isDisarmed =
+    cause?.kind === 'quota-exceeded' && cluster.state === 'live' && cluster.alarmsKnown && cluster.alarms.length === 0
+  const isOver = present.isRepaired || Boolean((present.to ?? present.quietSince) || (isDisarmed && cause.fact))
+  const critical = alert.severity === 'critical' ? criticalFaultsOf({ faults, causes: whole.causes }) : []
+  const isRest =
+    critical.length > 0 &&
+    (present.severity !== 'critical' || (present.remainder === undefined && cause?.kind !== whole.causes[0]?.kind))
+  const passed = isRest ? critical.filter(isPast) : []
+  const incident: PresentIncident =
+    isRest && isOver
+      ? { ...present, title: whole.title, causes: whole.causes, impact: whole.impact, leading: critical }
+      : { ...present, ...(passed.length > 0 && { impact: whole.impact }) }
+  const removed = incident.leading.filter(({ isRemoved }) => isRemoved).flatMap(({ members }) => members)
+  return {
+    incident,
+    isOver,
+    isDisarmed,
+    title: isOver
+      ? `${incident.title} (${removed.length > 0 ? removalText(removed) : 'already over'})`
+      : [incident.title, ...passed.map(pastText)].join('. '),
+    titled: isOver ? incident.leading : [...incident.leading, ...passed],
+    // The end of a critical alert names the critical part, even if the rest goes on.
+    end: {
+      title: isRest && !isOver ? whole.title : undefined,
+      faults: critical.length > 0 ? critical : incident.leading,
+    },
+  }
+}
+
+export function firingIncidentContext(input: Input): Context {
+  const { alert, rule, cluster, isUpdate, timeZone, nowMs } = input
+  const { incident, isOver, isDisarmed, title, titled, end } = focusOf(input)
+  const {
+    faults,
+    leading,
+    causes: [cause],
+  } = incident
+  const hasOwnSummary = rule.annotations.summary !== incidentSummary
+  const summaryOf = (text: string) => (hasOwnSummary ? alert.summary : `${cluster.name}: ${text}`)
+  const summary = summaryOf(title)
+  // The incident's own text replaces the rule's generic description.
+  const annotations = Object.entries({ ...alert.annotations, summary }).filter(
+    ([, text]) => text !== incidentDescription,
+  )
+
+  const hasNoStep = incident.isRepaired || isDisarmed || (isUpdate && !leadsOn(incident) && hasCauseEnded(incident))
+  const shown = hasNoStep ? withoutAdvice(incident) : incident
+  const recovery = incident.to === null && !incident.isRepaired && needsRecovery(incident)
+  const heading = [
+    summary,
+    // A summary that the title cuts is repeated in the text.
+    `[critical] ${summary}`.length > incidentTitleLength && summary,
+    correctionOf(alert),
+    recovery && 'Recovery: URL',
+    needsSpace(alert, cluster) && 'Steps: URL',
+  ]
+  const health = shortHealthOf(cluster, nowMs, timeZone, cause?.kind)
+  const brief = incidentBrief(shown, health, heading.filter(Boolean).join(' '), nowMs)
+  const lasting = lastingFaults(faults)
+  const news = alert.faultNews && (lasting.length > 0 ? alert.faultNews : { ended: idsOf(faults), begun: [] })
+  const progress = news && progressText(faults, news)
+  const past = faults.filter((fault) => isPast(fault) && !titled.includes(fault))
+  const inTitle = progress ? [...progress.ended, ...lasting] : titled
+  const step = cause && {
+    faults: idsOf(leading),
+    members: cause.members,
+    pausesMember: cause.pausesMember === true,
+    caution: (cause.pausesMember && incident.caution?.kind) || null,
+  }
+  return {
+    summary,
+    annotations: Object.fromEntries(annotations),
+    surroundings: incidentText(shown, clockIn(timeZone)),
+    brief: {
+      ...brief,
+      saysOver: isOver && !hasOwnSummary,
+      // The text about the progress names every fault that lasts.
+      ...(progress
+        ? { progress: progress.full, shortProgress: progress.short, also: [] }
+        : { also: [...(brief.also ?? []), ...linesOf(past, nowMs)] }),
+    },
+    needsRecovery: recovery,
+    subject: { summary: summaryOf(end.title ?? title), faultIds: idsOf(end.faults) },
+    event: eventOf(incident, leading, isOver),
+    state: {
+      faults: [...new Set([...inTitle, ...lasting, ...(progress ? [] : past)])],
+      titleFaults: idsOf(inTitle),
+      ...(step && !hasNoStep && { step }),
+    },
+  }
+}
+
+/** A resolution has the times of the faults that its title names. Each other fault has a line with its own duration. */
+export function endedIncidentContext({ alert, incident, nowMs }: Pick<Input, 'alert' | 'incident' | 'nowMs'>): Context {
+  const { faults, whole } = incident
+  const known = faults.filter(({ id }) => alert.subject?.faultIds.includes(id))
+  const guessed =
+    alert.severity === 'critical'
+      ? criticalFaultsOf({ faults, causes: whole.causes })
+      : faultsOfCause(whole.remainder?.causes[0] ?? whole.causes[0], faults)
+  const titled = known.length > 0 ? known : guessed
+  const others = faults.filter((fault) => isPast(fault) && !titled.includes(fault))
+  return {
+    event: eventOf(incident, titled, true),
+    brief: { also: linesOf(others, nowMs) },
+    state: { faults: [...titled, ...others], titleFaults: idsOf(titled) },
+  }
+}
+
+/** The only fault of an incident has the incident's times, which also span its earlier occurrences. */
+function eventOf({ from, to, quietSince, faults }: PresentIncident, own: readonly IncidentFault[], isOver: boolean) {
+  const ends = own.map((fault) => (fault.to === null ? Number.NaN : Date.parse(fault.to)))
+  const ownEndMs = own.length > 0 && !ends.includes(Number.NaN) ? Math.max(...ends) : null
+  const endMs = (to ?? quietSince) ? Date.parse(to ?? quietSince ?? '') : null
+  if (faults.length < 2 || own.length === 0)
+    return { fromMs: Date.parse(from), toMs: isOver ? (endMs ?? ownEndMs) : null }
+  return { fromMs: Math.min(...own.map((fault) => Date.parse(fault.from))), toMs: isOver ? (ownEndMs ?? endMs) : null }
+}
+
+const isPast = (fault: IncidentFault) => isRepaired(fault) && lengthMsOf(fault) >= 1_000
+const lengthMsOf = ({ from, to }: IncidentFault) => Date.parse(to ?? from) - Date.parse(from)
+
+const leadsOn = ({ leading }: PresentIncident) => lastingFaults(leading).length > 0
+
+const pastText = (fault: IncidentFault) => `${faultText(fault)} for ${formatSpan(lengthMsOf(fault))}`
+
+/** One line, because what has ended must not displace what lasts. */
+const linesOf = (faults: readonly IncidentFault[], nowMs: number) =>
+  faults.length === 0 ? [] : [faults.map((fault) => `${faultLine(fault, nowMs)}.`).join(' ')]
+
+/** The advice for a condition that has ended can contradict the repair that is under way. */
+function withoutAdvice(incident: Incident): Incident {
+  const nextStep = 'This condition has ended. Open the incident to see what is left to do.'
+  return {
+    ...incident,
+    causes: incident.causes.map((cause) => ({ ...cause, check: null, nextStep, firstStep: nextStep })),
+  }
+}
