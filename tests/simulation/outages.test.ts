@@ -2,16 +2,16 @@
 
 import { expect, it } from 'vitest'
 import { shortOrLong } from '../support/longRun'
-import { acceptedBy, chatMessages, transcriptOf } from './support/outages/messages'
+import { acceptedBy, alertEvents, chatMessages, transcriptOf } from './support/outages/messages'
 import { violationsOf } from './support/outages/oracle'
 import { runOutages } from './support/outages/runOutages'
 import { namesOf, type Schedule, scheduleOf, schedulesPerRound, undisturbed } from './support/outages/schedule'
 
-/** `SIMULATION_SEED=17` runs one schedule, and `17-40` runs a range. The gate takes a few from all over the first round. */
+/** `SIMULATION_SEED=17` runs one schedule, and `17-40` runs a range, and `17-40/5` every fifth of it. The gate takes a few from all over the first round. */
 function seeds(): number[] {
-  const [from, to = from] = process.env.SIMULATION_SEED?.split('-').map(Number) ?? []
-  if (from !== undefined) return Array.from({ length: to - from + 1 }, (_, index) => from + index)
-  const step = shortOrLong(91, 1)
+  const [from, to = from, every = 1] = process.env.SIMULATION_SEED?.split(/[-/]/).map(Number) ?? []
+  if (from !== undefined) return Array.from({ length: (to - from) / every + 1 }, (_, index) => from + index * every)
+  const step = shortOrLong(97, 1)
   return Array.from({ length: Math.ceil(schedulesPerRound / step) }, (_, index) => schedulesPerRound - 1 - index * step)
 }
 
@@ -38,6 +38,54 @@ it('says that a member is still down if only one of two that crashed is started'
     expect.stringMatching(/^\[UPDATE\] prod: .*The quorum is back\. m2 is still down\./),
     expect.stringMatching(/^\[RESOLVED\] prod: m2/),
   ])
+})
+
+const briefLoss = undisturbed(namesOf(3), [
+  { kind: 'crash', member: 'm1', from: 30, to: 50 },
+  { kind: 'crash', member: 'm2', from: 30, to: 240 },
+])
+
+it('pages as critical for a loss of the quorum that is over, with the title and the step of what is left', async () => {
+  const [page, update, end] = await chatOf(briefLoss)
+  expect(page.title).toMatch(/^\[critical\] prod: m2 down.*\. The quorum was lost for (19|2\d) s$/)
+  expect(page.text).toMatch(/^Next: Check that the host of m2 is up/m)
+  expect(page.text).not.toContain('recover')
+  expect(update.title).toBe('[UPDATE] prod: The quorum is back. m2 is still down.')
+  expect(end.text).toMatch(/^\[RESOLVED\] prod: m2 down.*\n.* 13:00 to 13:04 UTC/)
+  expect(end.text).toContain(`The quorum was lost (lasted ${/for (\d+ s)$/.exec(page.title)[1]})`)
+})
+
+it('rewrites a page that waits for its receiver', async () => {
+  const faults = briefLoss.faults.map((fault) => ({ ...fault, to: fault.to + 60 }))
+  const pageAfter = async (to: number) =>
+    (await chatOf({ ...briefLoss, faults, receiverOutages: [{ from: 0, to }] })).find(({ title }) =>
+      title.startsWith('[critical]'),
+    )
+  const [lost, partly, over] = [await pageAfter(80), await pageAfter(120), await pageAfter(500)]
+  expect(lost.text).toMatch(/^\[critical\] prod: .*uorum lost.*^Next: Start m1 and m2 again/ms)
+  expect(partly.title).toMatch(/^\[critical\] prod: m2 down.*\. The quorum was lost for 1 min/)
+  expect(over.title).toMatch(/^\[critical\] prod: .*uorum lost \(already over\)/)
+  expect(over.text).not.toMatch(/Start m|recover/)
+})
+
+it('pages for a member that fails while another is down, and not when the same one fails again', async () => {
+  const run = await runOutages(
+    undisturbed(namesOf(5), [
+      { kind: 'crash', member: 'm1', from: 30, to: 500 },
+      { kind: 'crash', member: 'm2', from: 120, to: 220 },
+      { kind: 'crash', member: 'm2', from: 320, to: 420 },
+    ]),
+  )
+  expect(violationsOf(run), transcriptOf(run)).toEqual([])
+  const pages = chatMessages(run.requests).filter(({ title }) => title.startsWith('[warning]'))
+  expect(pages.map(({ title }) => title)).toEqual([
+    expect.stringMatching(/^\[warning\] prod: m1 down/),
+    '[warning] prod: m2 is down. m1 is still down.',
+  ])
+  const opened = (receiver: string) =>
+    new Set(alertEvents(run.requests).flatMap((one) => (one.receiver === receiver && one.fires ? one.key : [])))
+  expect(opened('pager').size).toBe(2)
+  expect([...opened('alertmanager')].filter((key) => key.includes('"failed_member":"m2"'))).toHaveLength(1)
 })
 
 it('keeps an incident open for a member that froze while etcdscope was stopped', async () => {
@@ -119,7 +167,9 @@ it('pages once for a member that stays down while etcdscope restarts, and says t
   const crash = undisturbed(namesOf(3), [{ kind: 'crash', member: 'm0', from: 40, to: 230 }])
   const run = await runOutages({ ...crash, restarts: [{ from: 80, to: 160 }], receiverOutages: [{ from: 0, to: 200 }] })
   expect(violationsOf(run), transcriptOf(run)).toEqual([])
-  expect(chatMessages(run.requests)[0].text).toMatch(/^Delayed: This message is 2 min old\. Its alert still fires\./m)
+  expect(chatMessages(run.requests)[0].text).toMatch(
+    /^Delayed: This message was due 2 min ago\. Its alert still fires\./m,
+  )
 })
 
 it.each([

@@ -1,6 +1,6 @@
-import { acceptedBy, alertEvents, chatMessages, openAfter } from './messages'
+import { alertEvents, openAfter } from './messages'
 import type { Run } from './runOutages'
-import { deadline, namedWithin, reportedIn, subjectsIn } from './statements'
+import { deadline, type Message, messagesOf, namedWithin, subjectsOfFault, titleFaultsOf } from './statements'
 import { overlaps, type Subject, secondsOf, subjectOf, truthOf } from './truth'
 
 /** What each kind of receiver may be told about the end of an alert. */
@@ -8,11 +8,11 @@ import { overlaps, type Subject, secondsOf, subjectOf, truthOf } from './truth'
 const receivers = ['webhook', 'pager', 'alertmanager'] as const
 
 /** Returns the subjects that were broken when a message named them, and that have stayed so until `at`. */
-function stillBroken({ truth }: Run, messages: readonly { at: number; text: string }[], at: number): Subject[] {
+function stillBroken({ truth }: Run, messages: readonly Message[], at: number): Subject[] {
   const { isBrokenThroughout } = truthOf(truth)
   const named = messages
     .filter((one) => one.at < at)
-    .flatMap((one) => reportedIn(one).filter((subject) => isBrokenThroughout(subject, { from: one.at, to: at })))
+    .flatMap((one) => one.reported.filter((subject) => isBrokenThroughout(subject, { from: one.at, to: at })))
   return [...new Set(named)].filter((subject) => subject !== 'tolerance')
 }
 
@@ -20,9 +20,9 @@ function stillBroken({ truth }: Run, messages: readonly { at: number; text: stri
 export function earlyStandDowns(run: Run): string[] {
   const { truth, requests } = run
   const { isBrokenThroughout } = truthOf(truth)
-  const chat = chatMessages(requests)
-  const losses = chat.filter(
-    (one) => reportedIn(one).includes('quorum') && isBrokenThroughout('quorum', { from: one.at, to: one.at }),
+  const messages = messagesOf(requests)
+  const losses = messages.filter(
+    (one) => one.reported.includes('quorum') && isBrokenThroughout('quorum', { from: one.at, to: one.at }),
   )
   const hidden = (at: number) =>
     truth.members.filter((member) =>
@@ -36,12 +36,12 @@ export function earlyStandDowns(run: Run): string[] {
         .length === 0
     return events.flatMap(({ at, fires }, index) => {
       if (fires || !isEmptyAfter(index) || openAfter(events.slice(0, index)).length === 0) return []
-      return [...stillBroken(run, chat, at), ...hidden(at)].map(
+      return [...stillBroken(run, messages, at), ...hidden(at)].map(
         (one) => `${at}: the ${receiver} stands down, but ${one} is broken`,
       )
     })
   })
-  const groups = acceptedBy('webhook', requests).map((one) => ({ ...one, text: `${one.title}\n${one.text}` }))
+  const groups = messages
   const ofGroups = groups
     .filter(({ status }) => status === 'resolved')
     .flatMap(({ at, groupKey }) => {
@@ -61,13 +61,15 @@ export function earlyStandDowns(run: Run): string[] {
 export function earlyResolutions({ truth, requests }: Run): string[] {
   const { isBrokenThroughout } = truthOf(truth)
   const events = alertEvents(requests).filter(({ receiver }) => receiver !== 'pager')
+  const isAboutQuota = ({ state }) => titleFaultsOf(state).flatMap(subjectsOfFault).includes('quota')
+  const quotaIncidents = new Set(events.filter(isAboutQuota).map(({ labels }) => labels.incident))
   return events.flatMap(({ at, fires, key, labels, annotations }, index) => {
     const earlier = events.slice(0, index).filter((one) => one.key === key)
     const from = earlier[earlier.findLastIndex((one) => !one.fires) + 1]?.at
     // Of two alerts with the same labels in one request, the later one counts.
     if (fires || from === undefined || events.slice(index + 1).some((one) => one.key === key && one.at === at))
       return []
-    const namedQuota = earlier.some((one) => subjectsIn(one.annotations.summary).includes('quota'))
+    const namedQuota = quotaIncidents.has(labels.incident)
     const subjects = {
       etcdIncident: labels.severity === 'critical' ? [namedQuota ? 'quota' : 'quorum'] : [],
       etcdInsufficientMembers: ['quorum'],
@@ -82,7 +84,7 @@ export function earlyResolutions({ truth, requests }: Run): string[] {
   })
 }
 
-/** The end of an alert that was never announced says what had happened. */
+/** The end of an alert that was never announced says what had happened. Another wording fails this check. */
 export function unannouncedEnds({ requests }: Run): string[] {
   const events = alertEvents(requests).filter(({ receiver }) => receiver === 'webhook')
   return events
@@ -91,27 +93,25 @@ export function unannouncedEnds({ requests }: Run): string[] {
     .map(({ at, labels }) => `${at}: ${labels.alertname} ends without having been announced`)
 }
 
-/** Only a removal closes an alert, and the chat hears of it if it has heard of the member's failure. */
+/** Only a removal closes an alert, and a receiver hears of it if it has heard of the member's failure. */
 export function wrongClosures({ truth, requests }: Run): string[] {
   const { conditionAt, isBrokenThroughout } = truthOf(truth)
-  const chat = chatMessages(requests)
-  const removedIn = (text: string) =>
-    [...text.matchAll(/((?:m\d(?:, | and )?)+) (?:was|were) removed/g)].flatMap(([, names]) => names.match(/m\d/g))
-  const closures = chat.flatMap(({ at, text }) => [
-    ...(/^\[CLOSED\]|^Closed: /m.test(text) && removedIn(text).length === 0
+  const messages = messagesOf(requests)
+  const closures = messages.flatMap(({ at, alerts, removed }) => [
+    ...(alerts.some(({ annotations }) => annotations.end_reason) && removed.length === 0
       ? [`${at}: an alert is closed without a removal`]
       : []),
-    ...removedIn(text)
+    ...removed
       .filter((member) => conditionAt(member, at) !== 'removed')
       .map((member) => `${at}: ${member} is called removed`),
   ])
   const untold = truth.faults
     .filter(({ isRemoved, member, to }) => {
       const wasNamed = (one) =>
-        one.at < to && reportedIn(one).includes(member) && isBrokenThroughout(member, { from: one.at, to: to - 1 })
+        one.at < to && one.reported.includes(member) && isBrokenThroughout(member, { from: one.at, to: to - 1 })
       const isSilenced = truth.silences.some((one) => overlaps(one, { from: to, to: to + 90 }))
       return (
-        isRemoved && !isSilenced && chat.some(wasNamed) && !chat.some(({ text }) => removedIn(text).includes(member))
+        isRemoved && !isSilenced && messages.some(wasNamed) && !messages.some(({ removed }) => removed.includes(member))
       )
     })
     .map(({ member }) => `the removal of ${member} is not sent`)

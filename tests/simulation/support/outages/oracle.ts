@@ -1,27 +1,35 @@
 import { groupBy } from '@/lib/core/groupBy'
+import {
+  falseAllClears,
+  falseForecasts,
+  falseStates,
+  falseSteps,
+  outdatedTitles,
+  unsafeSteps,
+  wrongTimes,
+} from './claims'
 import { earlyResolutions, earlyStandDowns, unannouncedEnds, unreportedFaults, wrongClosures } from './ends'
-import { acceptedBy, type ChatMessage, chatMessages, owedEnds } from './messages'
+import { acceptedBy, chatMessages, owedEnds } from './messages'
 import type { Run } from './runOutages'
+import type { Fault, Schedule } from './schedule'
 import {
   deadline,
   detection,
-  endedIn,
   endedWithin,
-  knownDuring,
-  namedIn,
+  type Message,
+  messagesOf,
   namedWithin,
-  periodOf,
-  reportedIn,
-  saysOver,
-  sentencesOf,
-  subjectsIn,
-  unmarkedDelay,
+  retryDelay,
+  sight,
 } from './statements'
-import { type Subject, secondsOf, subjectOf, truthOf } from './truth'
+import { subjectOf, truthOf } from './truth'
 
-/** Compares the received messages with the injected faults. It uses no code of the product, and none of its data. */
+/**
+ * Compares the received messages with the injected faults. It uses no code of the product, and none of its data.
+ * `outageOracle.test.ts` has a transcript that breaks each requirement.
+ */
 
-const requirements = {
+export const requirements = {
   earlyStandDowns,
   earlyResolutions,
   unannouncedEnds,
@@ -29,96 +37,75 @@ const requirements = {
   unreportedFaults,
   falseAllClears,
   falseStates,
+  outdatedTitles,
+  falseSteps,
+  unsafeSteps,
+  wrongTimes,
+  falseForecasts,
   unnamedFaults,
+  unpagedFailures,
   unsentEnds,
   unsentQuorums,
-  wrongStarts,
-  unsafeSteps,
   extraPages,
   hastyUpdates,
-  falseForecasts,
   wrongReceiverStates,
+  differingChats,
   loggedFailures: ({ failures }: Run) => failures,
 }
 
 export const violationsOf = (run: Run): string[] =>
   Object.entries(requirements).flatMap(([name, check]) => check(run).map((text) => `${name}: ${text}`))
 
-function falseAllClears({ truth, requests }: Run): string[] {
-  const { isBrokenThroughout } = truthOf(truth)
-  return chatMessages(requests).flatMap((message) => {
-    const isBroken = (subject: Subject) => isBrokenThroughout(subject, periodOf(truth, message))
-    const isGreen = message.title.startsWith('[RESOLVED]')
-    const omitted = truth.faults.map(subjectOf).filter((one) => isGreen && !namedIn(message).includes(one))
-    // A delayed message lists what still fires when it arrives.
-    const isDelayed = /^Delayed: /m.test(message.text)
-    const arrival = knownDuring(truth, { from: message.at, to: message.at })
-    const isOmitted = (subject: Subject) => (isDelayed ? isBrokenThroughout(subject, arrival) : isBroken(subject))
-    // One line has room for three faults, and the lost quorum can be a fourth.
-    const isCounted = /^Still firing: .* more/m.test(message.text)
-    return [
-      ...endedIn(message)
-        // The end of an earlier failure can arrive during the next one, which the message then has to name.
-        .filter((subject) => isBroken(subject) && !namedIn(message).includes(subject))
-        // The tolerance can be lost again without a fault. `earlyResolutions` checks its alert.
-        .filter((subject) => subject !== 'tolerance')
-        .map((subject) => `${message.at}: ${subject} is called resolved`),
-      ...omitted
-        .filter((subject) => isOmitted(subject) && !isCounted)
-        .map((subject) => `${message.at}: a resolution omits ${subject}`),
-    ]
-  })
-}
-
-function falseStates({ truth, requests, startMs }: Run): string[] {
-  const { healthyAt, isEverBroken } = truthOf(truth)
-  return chatMessages(requests).flatMap((message) => {
-    const { at, text } = message
-    const counts = [...text.matchAll(/(?:Now|At (\d\d):(\d\d)): (\d) of \d members healthy/g)]
-    const wrong = counts.flatMap(([statement, hour, minute, count]) => {
-      const from = (new Date(startMs).setUTCHours(+hour, +minute) - startMs) / 1_000
-      const period = hour ? knownDuring(truth, { from, to: from + 60 }) : periodOf(truth, message)
-      return secondsOf(period).some((second) => healthyAt(second) >= +count) ? [] : `${at}: "${statement}" is false`
-    })
-    const claims = sentencesOf(text.replace(/^Delayed: .*/m, '')).flatMap((sentence) => {
-      if (/^The cluster rejects writes|alarm (still )?rejects writes/.test(sentence)) return ['quota']
-      return /\bis (still )?down/.test(sentence) ? subjectsIn(sentence) : []
-    })
-    const outdated = claims.filter((subject) => !isEverBroken(subject, periodOf(truth, message)))
-    return [...wrong, ...outdated.map((subject) => `${at}: ${subject} is called broken after its repair`)]
-  })
+/** Returns by when a fault must be named, or null if it ends sooner or cannot be seen. */
+function dueOf(truth: Schedule, fault: Fault): number | null {
+  const { isEverBroken, conditionAt } = truthOf(truth)
+  const due = deadline(truth, fault.from, namedWithin(truth, fault))
+  // Without a quorum, no member has a leader, so nothing shows which of them is cut off.
+  const isHidden = fault.kind === 'partition' && isEverBroken('quorum', { from: fault.from, to: due })
+  // Members that all fall silent together look like a fault of etcdscope's own network.
+  const isBlind = truth.members.every((member) => conditionAt(member, fault.from + 10) === 'frozen')
+  return isHidden || isBlind || fault.to < due ? null : due
 }
 
 function unnamedFaults({ truth, requests }: Run): string[] {
-  const messages = chatMessages(requests)
+  const messages = messagesOf(requests)
   return truth.faults.flatMap((fault) => {
-    const due = deadline(truth, fault.from, namedWithin(truth, fault))
-    const isNamed = messages.some((one) => one.at <= due && namedIn(one).includes(subjectOf(fault)))
-    // Without a quorum, no member has a leader, so nothing shows which of them is cut off.
-    const isHidden = fault.kind === 'partition' && truthOf(truth).isEverBroken('quorum', { from: fault.from, to: due })
-    // Members that all fall silent together look like a fault of etcdscope's own network.
-    const isBlind = truth.members.every((member) => truthOf(truth).conditionAt(member, fault.from + 10) === 'frozen')
-    return isNamed || isHidden || isBlind || fault.to < due ? [] : `${subjectOf(fault)} is not named by ${due}`
+    const due = dueOf(truth, fault)
+    const isNamed = due === null || messages.some((one) => one.at <= due && one.named.includes(subjectOf(fault)))
+    return isNamed ? [] : `${subjectOf(fault)} is not named by ${due}`
+  })
+}
+
+/** A member that fails for the first time pages, whatever is open. */
+function unpagedFailures(run: Run): string[] {
+  const { truth } = run
+  const pages = pagerEvents(run).filter((event) => event.pages)
+  return truth.faults.flatMap((fault) => {
+    const due = dueOf(truth, fault)
+    const isFirst = !truth.faults.some((one) => one.member === fault.member && one.from < fault.from)
+    const isOwed = due !== null && isFirst && truthOf(truth).conditionAt(fault.member, due) !== 'removed'
+    const isPaged = pages.some(({ at }) => fault.from <= at && at <= due)
+    return isOwed && !isPaged ? `${subjectOf(fault)} does not page by ${due}` : []
   })
 }
 
 function unsentEnds({ truth, requests }: Run): string[] {
-  const messages = chatMessages(requests)
-  const allHealthy = /(\d) of \1 members healthy/
-  const { isBrokenThroughout, isEverBroken } = truthOf(truth)
+  const messages = messagesOf(requests)
+  const { isBrokenThroughout, isEverBroken, votersAt } = truthOf(truth)
   return truth.faults.flatMap((fault) => {
     const subject = subjectOf(fault)
     // The end of a removed member has its own requirement, and a member that fails again has not come to an end.
     const isOpenEnded = (one) => subjectOf(one) === subject && (one.isRemoved || (one !== fault && one.to > fault.to))
     if (truth.faults.some(isOpenEnded)) return []
-    const reportsIt = (one: ChatMessage) =>
-      reportedIn(one).includes(subject) && isBrokenThroughout(subject, { from: one.at, to: fault.to - 1 })
+    const reportsIt = (one: Message) =>
+      one.reported.includes(subject) && isBrokenThroughout(subject, { from: one.at, to: fault.to - 1 })
     if (!messages.some((one) => one.at < fault.to && reportsIt(one))) return []
     // A member that returns to a cluster without a quorum does not work yet.
     let end = fault.to
     while (isEverBroken('quorum', { from: end, to: end + detection })) end++
     const due = deadline(truth, end, endedWithin)
-    const tells = (one: ChatMessage) => endedIn(one).includes(subject) || (fault.member && allHealthy.test(one.text))
+    const tells = (one: Message) =>
+      one.ended.includes(subject) || (fault.member && one.healthyCounts.includes(votersAt(one.at)))
     const isSent = messages.some((one) => one.at >= fault.to && one.at <= due && tells(one))
     return isSent ? [] : `the end of ${subject} is not sent by ${due}`
   })
@@ -126,37 +113,20 @@ function unsentEnds({ truth, requests }: Run): string[] {
 
 /** The page about a lost quorum advises a recovery that can lose data, so its end does not wait for other faults. */
 function unsentQuorums({ truth, requests }: Run): string[] {
-  const messages = chatMessages(requests)
+  const messages = messagesOf(requests)
   const { isEverBroken } = truthOf(truth)
   return [...new Set(truth.faults.map(({ to }) => to))].flatMap((end) => {
     const due = deadline(truth, end, detection + 45)
     const isLoss = (at: number) => isEverBroken('quorum', { from: at, to: at })
     if (!isLoss(end - 1) || isEverBroken('quorum', { from: end, to: due })) return []
-    if (!messages.some(({ at, title }) => at < end && isLoss(at) && /^\[critical\].*uorum lost/.test(title))) return []
-    const isSent = messages.some((one) => one.at >= end && one.at <= due && endedIn(one).includes('quorum'))
+    if (
+      !messages.some(
+        ({ at, reported }) => at < end + sight && isLoss(Math.min(at, end - 1)) && reported.includes('quorum'),
+      )
+    )
+      return []
+    const isSent = messages.some((one) => one.at >= end && one.at <= due && one.ended.includes('quorum'))
     return isSent ? [] : `the return of the quorum is not sent by ${due}`
-  })
-}
-
-/** The time below "m1 down" is that of m1's own fault, whatever else the incident began with. Of several, it is the first. */
-function wrongStarts({ truth, requests, startMs }: Run): string[] {
-  return chatMessages(requests).flatMap(({ at, text }) => {
-    const [, names, hour, minute] = /\b((?:m\d(?:, | and )?)+) down.*\nSince \S+ (\d\d):(\d\d) UTC\./.exec(text) ?? []
-    if (names === undefined) return []
-    const from = (new Date(startMs).setUTCHours(+hour, +minute) - startMs) / 1_000
-    const hasBegun = truth.faults.some((one) => names.includes(one.member) && one.from <= from + 60 + 15)
-    return hasBegun ? [] : `${at}: ${names} was not down at ${hour}:${minute}`
-  })
-}
-
-/** A member serves nothing while it is defragmented, so a failed member has to be restored first. */
-function unsafeSteps({ truth, requests }: Run): string[] {
-  return chatMessages(requests).flatMap((message) => {
-    const [, step = ''] = /^Next: (.*)/m.exec(message.text) ?? []
-    const pausesFirst =
-      /defrag|restart it/.test(step) && !/^(First restore|Restore .*? first|The cluster serves nothing)/.test(step)
-    const isUnsafe = pausesFirst && truthOf(truth).isBrokenThroughout('tolerance', periodOf(truth, message))
-    return isUnsafe ? `${message.at}: the step takes the quorum away` : []
   })
 }
 
@@ -173,8 +143,11 @@ function pagerEvents({ requests }: Run) {
 
 function extraPages(run: Run): string[] {
   const pages = pagerEvents(run).filter((event) => event.pages)
-  const isMilder = ({ payload }, index: number) =>
+  const failsAnew = (at: number, index: number) =>
+    run.truth.faults.some(({ member, from }) => member && from < at && from > pages[index - 1]?.at - 2 * sight)
+  const isMilder = ({ at, payload }, index: number) =>
     payload.severity === 'warning' &&
+    !failsAnew(at, index) &&
     pages.slice(0, index).some((one) => one.payload.group === payload.group && one.payload.severity === 'critical')
   const { faults } = run.truth
   const failures = faults.filter(({ kind }) => kind !== 'stop' && kind !== 'removal')
@@ -208,20 +181,12 @@ function extraPages(run: Run): string[] {
 /** Two updates about one incident are never seconds apart, unless they have waited for the receiver. */
 function hastyUpdates({ truth, requests }: Run): string[] {
   const updates = acceptedBy('webhook', requests).filter(({ title }) => title.startsWith('[UPDATE]'))
-  const hasWaited = (at: number) => truth.receiverOutages.some(({ from, to }) => from <= at && at < to + unmarkedDelay)
+  const hasWaited = (at: number) => truth.receiverOutages.some(({ from, to }) => from <= at && at < to + retryDelay)
   return updates
     .filter(({ at, groupKey }, index) =>
       updates.slice(0, index).some((earlier) => earlier.groupKey === groupKey && at - earlier.at < 15),
     )
     .flatMap(({ at }) => (hasWaited(at) ? [] : `${at}: a second update follows within seconds`))
-}
-
-/** The database grows only when the quota is filled. A member that is away keeps its large file until it returns. */
-function falseForecasts({ truth, requests }: Run): string[] {
-  const repaired = Math.max(...truth.faults.map(({ to }) => to))
-  return chatMessages(requests)
-    .filter(({ title }) => !saysOver(title) && /growing toward its quota/.test(title))
-    .flatMap((message) => (periodOf(truth, message).to > repaired ? `${message.at}: a repaired database grows` : []))
 }
 
 function wrongReceiverStates(run: Run): string[] {
@@ -243,4 +208,21 @@ function wrongReceiverStates(run: Run): string[] {
   if ([...attempts.values()].some((same) => same.some(({ body }) => body !== same[0].body)))
     found.push('a retry of the webhook has another body')
   return found
+}
+
+/** The other requirements read the webhook's fields. They hold for a chat if it gets the same titles at the same times. */
+function differingChats({ truth, requests }: Run): string[] {
+  const isRetried = (at: number) => truth.receiverOutages.some(({ from, to }) => from <= at && at < to + retryDelay)
+  const subjectIn = ({ title }) => title.replace(/^\[(FIRING:\d+|critical|warning)\]/, '').slice(0, 60)
+  const isAmong = (one, others) =>
+    others.some((other) => Math.abs(other.at - one.at) < 2 && subjectIn(other) === subjectIn(one))
+  const [chat, hook] = [chatMessages(requests), messagesOf(requests)]
+  // People who have read that it is over get no resolution.
+  const isSpared = ({ at, groupKey, status }: Message) =>
+    status === 'resolved' &&
+    hook.some((one) => one.at < at && one.groupKey === groupKey && one.status === 'firing' && one.reported.length === 0)
+  return [
+    ...chat.filter((one) => !isAmong(one, hook)).map((one) => ({ ...one, of: 'chat' })),
+    ...hook.filter((one) => !isAmong(one, chat) && !isSpared(one)).map((one) => ({ ...one, of: 'webhook' })),
+  ].flatMap(({ at, of, title }) => (isRetried(at) ? [] : `${at}: only the ${of} gets "${title}"`))
 }

@@ -121,8 +121,9 @@ async function play(run: Run & { failures: string[] }, scripted: ScriptedMembers
 async function inject(schedule: Schedule, scripted: ScriptedMembers, until: (second: number) => Promise<void>) {
   const { conditionAt } = truthOf(schedule)
   const events = schedule.faults.flatMap((fault) => [fault.from, fault.to].map((at) => ({ at, ...fault })))
-  for (const { at, kind, member, from, hasWriters } of events.sort((a, b) => a.at - b.at)) {
+  for (const { at, kind, member, from, hasWriters, moves } of events.sort((a, b) => a.at - b.at)) {
     await until(at)
+    if (moves && at > from) scripted.move(member)
     if (kind === 'quota') scripted.setFull(at === from, hasWriters)
     else scripted.set(member, conditionAt(member, at), kind === 'stop' ? 'with a handover' : 'abruptly')
   }

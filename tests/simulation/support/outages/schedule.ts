@@ -15,6 +15,8 @@ export interface Fault extends Period {
   readonly member: string | null
   /** True if the fault ends with the removal of its member. */
   readonly isRemoved?: boolean
+  /** True if the member returns with another client URL, which it advertises. */
+  readonly moves?: boolean
   /** True if clients keep writing to every member while the quota is full. */
   readonly hasWriters?: boolean
 }
@@ -143,18 +145,51 @@ function rollingRestart(random: () => number): Schedule {
   const first = Math.floor(random() * members.length)
   let at = firstEvent
   const faults = members.map((_, turn): Fault => {
-    const [from, to] = [at, at + pickFrom([3, 8, 15, 25, 35], random)]
+    const [from, to] = [at, at + pickFrom([3, 8, 15, 35, 70, 100], random)]
     at = to + pickFrom([6, 14, 35, 70], random)
     return { kind: 'stop', member: members[(first + turn) % members.length], from, to }
   })
   return undisturbed(members, faults)
 }
 
+/** Two of three members fail together, and one returns at about the time of the page. Some pages wait for the receiver. */
+function briefLoss(random: () => number): Schedule {
+  const members = namesOf(3)
+  const first = Math.floor(random() * 3)
+  const lengths = [12 + Math.floor(random() * 24), pickFrom([15, 25, 45, 100, 200], random)]
+  const faults = lengths.map((length, turn): Fault => {
+    const from = firstEvent + turn * pickFrom([0, 0, 4], random)
+    const kind = pickFrom(['crash', 'crash', 'freeze', 'partition'] as const, random)
+    return { kind, member: members[(first + turn) % 3], from, to: from + length }
+  })
+  const receiverOutages = random() < 0.3 ? [{ from: 0, to: pickFrom([75, 100, 160, 400], random) }] : []
+  return { ...undisturbed(members, faults), receiverOutages }
+}
+
+/** A member fails, and another follows. The first may have returned by then, at a new address. */
+function secondFailure(random: () => number): Schedule {
+  const members = namesOf(random() < 0.5 ? 5 : 3)
+  const first = Math.floor(random() * members.length)
+  const from = firstEvent + pickFrom([70, 130, 200, 320], random)
+  const to = firstEvent + pickFrom([50, 110, 280, 450], random)
+  return undisturbed(members, [
+    { kind: 'crash', member: members[first], from: firstEvent, to, moves: random() < 0.7 },
+    {
+      kind: pickFrom(['crash', 'freeze'], random),
+      member: members[(first + 1) % members.length],
+      from,
+      to: from + 200,
+    },
+  ])
+}
+
 const enumerated = shapesOfThreeMembers()
 const sampledPerRound = 160
 const rollingPerRound = 20
+const briefPerRound = 40
+const secondPerRound = 24
 /** A round has every order of up to two troubles on three members, and samples of the rest. Each has other pauses. */
-export const schedulesPerRound = enumerated.length + sampledPerRound + rollingPerRound
+export const schedulesPerRound = enumerated.length + rollingPerRound + sampledPerRound + briefPerRound + secondPerRound
 
 export function scheduleOf(seed: number): Schedule {
   const random = seededRandom(seed * 7_919 + 13)
@@ -162,6 +197,8 @@ export function scheduleOf(seed: number): Schedule {
   const position = seed % schedulesPerRound
   if (position < enumerated.length) return timed(enumerated[position], pause)
   if (position < enumerated.length + rollingPerRound) return rollingRestart(random)
+  if (position >= schedulesPerRound - secondPerRound) return secondFailure(random)
+  if (position >= schedulesPerRound - secondPerRound - briefPerRound) return briefLoss(random)
   const schedule = timed(sampledShape(random), pause)
   const end = Math.max(firstEvent, ...schedule.faults.map(({ to }) => to))
   const sometimes = (maxLength: number): Period[] => {

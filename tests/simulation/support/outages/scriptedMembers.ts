@@ -12,7 +12,7 @@ export type Condition = 'working' | 'crashed' | 'frozen' | 'partitioned' | 'remo
 interface Member {
   readonly id: string
   readonly name: string
-  readonly url: string
+  url: string
   condition: Condition
   startedMs: number
   /** A new process accepts connections, but serves no client before it has joined a quorum. */
@@ -82,6 +82,12 @@ export class ScriptedMembers implements MemberTransport {
     }, electionMs)
   }
 
+  /** Gives a member that is down another client URL. Nothing listens at the old one any more. */
+  move(name: string): void {
+    const member = this.members.find((one) => one.name === name)
+    member.url = `http://${name}-new.scripted:2379`
+  }
+
   /** The alarm stays with the member that raised it, even after its removal. */
   setFull(isFull: boolean, hasWriters = false): void {
     this.#replicate()
@@ -92,13 +98,13 @@ export class ScriptedMembers implements MemberTransport {
   }
 
   connect(url: string) {
-    const member = this.members.find((one) => one.url === url)
-    const status = (deadlineMs: number) => this.#call(member, deadlineMs, () => this.#statusOf(member))
+    const member = this.members.find((one) => one.url === url) ?? this.members[0]
+    const status = (deadlineMs: number) => this.#call(url, deadlineMs, () => this.#statusOf(member))
     return {
       status,
       header: status,
       memberList: () =>
-        this.#call(member, 2_000, () =>
+        this.#call(url, 2_000, () =>
           member.known.listed.map(({ id, name, url }) => ({
             id,
             name,
@@ -107,7 +113,7 @@ export class ScriptedMembers implements MemberTransport {
             isLearner: false,
           })),
         ),
-      hashKv: () => this.#call(member, 60_000, () => ({ hash: 1, compactRevision: 0n })),
+      hashKv: () => this.#call(url, 60_000, () => ({ hash: 1, compactRevision: 0n })),
       linearizableRead: async (deadlineMs: number) => {
         const untilMs = clock.nowMs() + Math.min(deadlineMs, requestTimeoutMs)
         await status(deadlineMs)
@@ -132,7 +138,7 @@ export class ScriptedMembers implements MemberTransport {
 
   scrape(url: string, signal: AbortSignal): Promise<readonly ScrapedFamily[]> {
     const member = this.members.find((one) => one.url === url)
-    return this.#call(member, scrapeDeadlineMs, () => this.#metricsOf(member), signal)
+    return this.#call(url, scrapeDeadlineMs, () => this.#metricsOf(member), signal)
   }
 
   version = async () => '3.5.30'
@@ -164,10 +170,11 @@ export class ScriptedMembers implements MemberTransport {
 
   #nextChange = (untilMs: number, signal?: AbortSignal) => clock.sleep(Math.min(500, untilMs - clock.nowMs()), signal)
 
-  async #call<T>(member: Member, deadlineMs: number, respond: () => T, signal?: AbortSignal): Promise<T> {
+  async #call<T>(url: string, deadlineMs: number, respond: () => T, signal?: AbortSignal): Promise<T> {
     for (const untilMs = clock.nowMs() + deadlineMs; ; await this.#nextChange(untilMs, signal)) {
+      const member = this.members.find((one) => one.url === url)
       if (!isListening(member))
-        throw new AppError('UNREACHABLE', `${member.url} refused the connection`, { detail: { reason: 'refused' } })
+        throw new AppError('UNREACHABLE', `${url} refused the connection`, { detail: { reason: 'refused' } })
       this.#replicate()
       if (member.condition !== 'frozen' && member.hasJoined) return respond()
       if (clock.nowMs() >= untilMs || signal?.aborted)
@@ -219,4 +226,4 @@ export class ScriptedMembers implements MemberTransport {
   }
 }
 
-const isListening = ({ condition }: Member) => condition !== 'crashed' && condition !== 'removed'
+const isListening = (member?: Member) => member !== undefined && !['crashed', 'removed'].includes(member.condition)

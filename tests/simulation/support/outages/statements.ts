@@ -1,63 +1,86 @@
-import type { ChatMessage } from './messages'
+import { acceptedBy } from './messages'
+import type { Request } from './receiver'
 import type { Fault, Period, Schedule } from './schedule'
 import { overlaps, type Subject } from './truth'
 
-/** What a message says, which time it is about, and by when it is due. */
+/** What a message says, which time it is about, and by when it is due. Only the webhook's fields are read, and no prose. */
 
 /** The manual's limits, in seconds. */
 export const detection = 60
-export const unmarkedDelay = 60
+/** A message can lag behind the cluster by a poll and the save of its result. */
+export const sight = 15
+export const retryDelay = 60
 export const endedWithin = detection + 300 + 60
 
 /** A member that fails within five minutes after another has restarted may be part of a rolling restart. */
-export function namedWithin({ faults }: Schedule, { member, from }: Fault): number {
+export function namedWithin({ faults }: Schedule, { member, from, kind }: Fault): number {
   const followsRestart = faults.some(
     (one) => ['crash', 'stop'].includes(one.kind) && one.member !== member && one.to <= from && from - one.to < 330,
   )
-  return detection + 75 + (followsRestart ? 60 : 0)
+  return detection + 75 + (followsRestart || kind === 'stop' ? 60 : 0)
 }
 
-/** The period in which a statement of this time can have been true. etcdscope sees nothing while it is stopped. */
-export function knownDuring({ restarts }: Schedule, period: Period): Period {
-  const restart = restarts.find((one) => overlaps(one, { from: period.from - detection, to: period.to }))
-  return { from: Math.min(period.from, restart?.from ?? Infinity) - detection, to: period.to }
+/** The period in which a statement that is sent at this time must have been true. etcdscope sees nothing while it is stopped. */
+export function periodOf({ restarts }: Schedule, { at }: { at: number }): Period {
+  const restart = restarts.find((one) => overlaps(one, { from: at - sight, to: at }))
+  return { from: (restart?.from ?? at) - sight, to: at }
 }
-
-/** A message is about its time of arrival, unless it says how old it is. */
-export function periodOf(truth: Schedule, { at, text }: ChatMessage): Period {
-  const [, minutes] = /^Delayed: .*?(\d+) min/m.exec(text) ?? []
-  if (minutes !== undefined) return knownDuring(truth, { from: at - 60 * (+minutes + 1), to: at - 60 * (+minutes - 1) })
-  const mayBeDelayed = truth.receiverOutages.some((one) => overlaps(one, { from: at - unmarkedDelay, to: at }))
-  return knownDuring(truth, { from: at - (mayBeDelayed ? unmarkedDelay : 0), to: at })
-}
-
-export const sentencesOf = (text: string) => text.split(/\n|(?<=[.;]) /)
-
-export function subjectsIn(sentence: string): Subject[] {
-  if (/quota exceeded|NOSPACE|Writes work/.test(sentence)) return ['quota']
-  if (/quorum (lost|is)/i.test(sentence)) return ['quorum']
-  if (/cannot tolerate/.test(sentence)) return ['tolerance']
-  return sentence.match(/\bm\d\b/g) ?? []
-}
-
-export const saysOver = (sentence: string) =>
-  !/^\[CLOSED\]|^Closed: /.test(sentence) &&
-  /^\[RESOLVED\]|^Resolved: |already over|is back|works? again|leader again|is cleared/.test(sentence)
-const saysBroken = (sentence: string) =>
-  !saysOver(sentence) &&
-  !/^\[CLOSED\]|^Closed: |This (adds to|corrects)|removed/.test(sentence) &&
-  /down|crash|no leader|not respond|without a leader|cannot elect|quota exceeded|NOSPACE/.test(sentence)
-
-/** A message also states the cluster's health and what else is wrong. That is no alert, so no end is owed for it. */
-export const reportedIn = ({ text }: Pick<ChatMessage, 'text'>) =>
-  namedIn({ text: text.replace(/^Still firing: .*|At \d\d:\d\d: .*/gm, '') })
-
-export const endedIn = ({ text }: Pick<ChatMessage, 'text'>) => sentencesOf(text).filter(saysOver).flatMap(subjectsIn)
-export const namedIn = ({ text }: Pick<ChatMessage, 'text'>) => sentencesOf(text).filter(saysBroken).flatMap(subjectsIn)
 
 /** Returns the end of the first period of this length in which nothing prevents a message. */
 export function deadline(truth: Schedule, from: number, length: number): number {
   const obstacles = [...truth.silences, ...truth.receiverOutages, ...truth.restarts]
   const next = obstacles.find((one) => one.to > from && one.from <= from + length)
   return next === undefined ? from + length : deadline(truth, next.to, length)
+}
+
+export function subjectsOfFault({ id, members }): Subject[] {
+  if (id === 'quorum-lost' || id === 'unreachable') return ['quorum']
+  return id === 'quota-exceeded' ? ['quota'] : members
+}
+
+function subjectsOfRule({ alertname, member }): Subject[] {
+  const subjects = {
+    etcdInsufficientMembers: 'quorum',
+    etcdAlarm: 'quota',
+    etcdNoLeader: member,
+    etcdQuorumAtRisk: 'tolerance',
+  }
+  return [subjects[alertname] ?? []].flat()
+}
+
+export const lasts = ({ to }) => to === null
+export const wasSeenToEnd = ({ to, isRemoved, isEndUnseen }) => to !== null && !isRemoved && !isEndUnseen
+export const titleFaultsOf = ({ faults = [], titleFaults = [] } = {}) =>
+  faults.filter(({ id }) => titleFaults.includes(id))
+
+export type Message = ReturnType<typeof messagesOf>[number]
+
+export function messagesOf(requests: readonly Request[]) {
+  return acceptedBy('webhook', requests).map(({ at, status, reason, groupKey, title, alerts }) => {
+    const states = alerts.map(({ state = {} }) => state)
+    const faults = states.flatMap(({ faults = [] }) => faults)
+    const fires = ({ status, state }) => status === 'firing' && !state?.isOver
+    const ofRules = (some) => some.flatMap(({ labels }) => subjectsOfRule(labels))
+    const otherFaults = states.flatMap(({ otherFaults = [] }) => otherFaults)
+    const otherAlerts = states.flatMap(({ otherAlerts = [] }) => otherAlerts)
+    /** What its own alerts call broken. An end is owed for these. */
+    const reported: Subject[] = [
+      ...alerts.filter(fires).flatMap(({ state }) => (state?.faults ?? []).filter(lasts).flatMap(subjectsOfFault)),
+      ...ofRules(alerts.filter(fires)),
+    ]
+    return {
+      ...{ at, status, reason, groupKey, title, alerts, faults, otherFaults, reported },
+      /** A resolution also says what else is wrong. */
+      named: [...reported, ...otherFaults.flatMap(subjectsOfFault), ...otherAlerts.flatMap(subjectsOfRule)],
+      ended: [
+        ...faults.filter(wasSeenToEnd).flatMap(subjectsOfFault),
+        ...ofRules(alerts.filter((one) => !fires(one) && !one.annotations.end_reason)),
+      ] as Subject[],
+      removed: [
+        ...faults.filter(({ isRemoved }) => isRemoved).flatMap(({ members }) => members),
+        ...alerts.flatMap(({ annotations }) => annotations.removed_members?.split(', ') ?? []),
+      ] as string[],
+      healthyCounts: states.flatMap(({ healthyMembers }) => healthyMembers ?? []) as number[],
+    }
+  })
 }
