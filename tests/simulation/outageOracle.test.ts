@@ -24,7 +24,7 @@ const noQuorum = (from: number, to: number | null = null) => ({
 /** The requests that all four channels get for one message. The title is about the first fault. */
 function message(at: number, status: string, faults, options = {}) {
   const { severity = 'warning', mark, key = severity, state, labels: own, annotations: more, ...rest } = options
-  const { channels = ['chat', 'webhook', 'pager', 'alertmanager'], ...fields } = rest
+  const { channels = ['chat', 'webhook', 'pager', 'alertmanager'], text = '', ...fields } = rest
   const isFiring = status === 'firing'
   const title = `[${mark ?? (isFiring ? severity : 'RESOLVED')}] prod: trouble`
   const labels = { alertname: 'etcdIncident', incident: 'one', severity, ...own }
@@ -35,7 +35,14 @@ function message(at: number, status: string, faults, options = {}) {
   const nowMs = startMs + at * 1_000
   const bodies = {
     chat: { text: title, attachments: [] },
-    webhook: { status, title, groupKey: 'one', alerts: [{ ...alert, state: { faults, titleFaults, ...state } }] },
+    webhook: {
+      status,
+      title,
+      text,
+      reason: mark ? 'updated' : status,
+      groupKey: 'one',
+      alerts: [{ ...alert, state: { faults, titleFaults, ...state } }],
+    },
     pager: { event_action: isFiring ? 'trigger' : 'resolve', dedup_key: key, payload: { severity, group: 'one' } },
     alertmanager: [{ labels, annotations, endsAt: timeOf(isFiring ? at + 240 : at) }],
   }
@@ -102,6 +109,9 @@ it.each([
   ['falseStates', 'a count of members that is too high', [page({ state: { healthyMembers: 3 } })]],
   ['falseStates', 'a count of members that is too low', [page({ state: { healthyMembers: 1 } })]],
   ['falseSteps', 'a recovery while the quorum holds', [page({ recoveryURL: 'http://etcdscope.test/recover' })]],
+  ['falseSteps', 'a step for a fault that it omits', [page({ state: { step: { ...step, faults: ['member m2'] } } })]],
+  ['unsafeSteps', 'a defragmentation without its mark', [page({ text: 'Next: Run `etcdctl defrag`.' })]],
+  ['wrongTimes', 'another start of the only fault', [page({ annotations: { began_at: timeOf(0) } })]],
   ['falseAllClears', 'the end of a fault that lasts', [page(), update(300, [down('m1', 30, 290)])]],
   ['wrongTimes', 'the start of another fault', [message(55, 'firing', [down('m1', 0)])]],
   [
@@ -111,4 +121,11 @@ it.each([
   ],
 ])('%s rejects %s', (name, _, messages) => {
   expect(requirements[name](runOf(messages))).not.toEqual([])
+})
+
+it.each([
+  ['a lost quorum ten seconds after its return', 410, [noQuorum(100)]],
+  ['a member that works, although there is no quorum', 300, [noQuorum(100), down('m0', 100)]],
+])('falseStates rejects %s', (_, at, faults) => {
+  expect(requirements.falseStates(runOf([update(at, faults)], [crash, second]))).not.toEqual([])
 })

@@ -109,8 +109,8 @@ export const notifiedAlert = z.object({
   isOver: z.boolean().optional(),
   /** The members that have failed after the incident's first page, each of which has paged again. */
   laterFailures: z.array(z.string()).optional(),
-  /** True if the message pages for one of those, although the channel knows the alert. */
-  pagesAgain: z.boolean().optional(),
+  /** The IDs of the faults for which the message pages, although the channel knows the alert. */
+  pagesFor: z.array(z.string()).optional(),
   ...changeFields,
   /** For a burst, the time of `changeId`. */
   lastChangeMs: z.number().optional(),

@@ -191,11 +191,14 @@ function planMessage(
   }
   const included = group.members.filter((one) => !muted.has(one) || (rules.keepAlive && isOpen(one)))
   const unmutedOpen = included.filter((one) => isOpen(one) && !muted.has(one))
-  const failed = reason === 'firing' ? newFailures(group, unmutedOpen, causes).flatMap(({ members }) => members) : []
+  const failed = reason === 'firing' ? newFailures(group, unmutedOpen, causes) : []
   const pagesAgain = (one: GroupMember) =>
     failed.length > 0 && one.alert.rule === incidentRule && unmutedOpen.includes(one)
   const failuresOf = (one: GroupMember) => {
-    const laterFailures = [...(one.told?.laterFailures ?? []), ...(pagesAgain(one) ? failed : [])]
+    const laterFailures = [
+      ...(one.told?.laterFailures ?? []),
+      ...(pagesAgain(one) ? failed.flatMap(({ members }) => members) : []),
+    ]
     return laterFailures.length > 0 && { laterFailures }
   }
   const members = group.members
@@ -210,13 +213,15 @@ function planMessage(
   const marked = (one: GroupMember, alert: GroupMember['alert']) => ({
     ...alert,
     ...failuresOf(one),
-    ...(pagesAgain(one) && { pagesAgain: true }),
+    ...(pagesAgain(one) && { pagesFor: failed.map(({ id }) => id), acknowledged: null }),
     ...(stateOf(one) === 'over' && { isLastWord: true }),
   })
   // Firing alerts come first, then an incident, then higher severities.
   const alerts = included
     .flatMap((one) => seenOf(one).map((alert) => asSent({ ...one, alert: marked(one, alert) }, rules)))
-    .map((alert) => (faultNews && alert.firing && alert.rule === incidentRule ? { ...alert, faultNews } : alert))
+    .map((alert) =>
+      faultNews && alert.firing && alert.rule === incidentRule && !alert.pagesFor ? { ...alert, faultNews } : alert,
+    )
     .sort((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs)
   const wasCritical = openSeveritiesOf(group).includes('critical')
   const isRelapse = failed.length > 0 || (wasCritical && included.some((one) => !one.told && isCriticalIncident(one)))

@@ -467,7 +467,7 @@ function withKnownMarked(alerts: Notification['alerts'], { members }: GroupDocum
     const member = byId.get(alert.id)
     if (member?.told?.state !== 'firing' && member?.told?.state !== 'acknowledged') return alert
     const isFurtherChange = alert.firing && unsentChangesOf(member).some(({ id }) => id === alert.change?.id)
-    return isFurtherChange || alert.pagesAgain ? alert : { ...alert, isKnown: true }
+    return isFurtherChange || alert.pagesFor ? alert : { ...alert, isKnown: true }
   })
 }
 

@@ -94,8 +94,7 @@ function pagedIdsOf(included: readonly GroupMember[], causes: Causes): string[] 
   const named = included
     .flatMap(({ alert }) => causes?.get(alert.id) ?? [])
     .filter(({ kind }) => kind !== 'quorum-lost' && explainsFailure(kind))
-  const past = faults.filter(({ kind, to }) => kind === 'down' && to !== null)
-  return [...[...failuresAmong(faults), ...past].map(({ id }) => id), ...named.flatMap(faultIdsOf)]
+  return [...failuresAmong(faults).map(({ id }) => id), ...named.flatMap(faultIdsOf)]
 }
 
 /** Notes what a message about these members says, and returns the faults whose start or end it reports. */
@@ -106,7 +105,8 @@ export function tellFaults(
   { nowMs, isPage }: { readonly nowMs: number; readonly isPage: boolean },
 ) {
   const faults = faultsAmong(included, causes)
-  if (faults.length === 0) return { toldFaults, faultNews: undefined }
+  const announcesIncident = isPage && included.some(({ alert }) => alert.rule === incidentRule)
+  if (faults.length === 0 && !announcesIncident) return { toldFaults, faultNews: undefined }
   const lasting = lastingFaults(faults).map(({ id }) => id)
   const ended = faults.flatMap(({ id, to }) => (to !== null && toldFaults?.ids.includes(id) ? id : []))
   const begun = lasting.filter((id) => toldFaults !== undefined && !toldFaults.ids.includes(id))

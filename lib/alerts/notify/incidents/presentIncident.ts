@@ -72,6 +72,18 @@ export function presentIncident(
   const [first] = incident.causes
   const own = faultsOfCause(first, faults)
   if (lasting.length === 0) {
+    const ended = faults.filter(({ id }) => newIds.includes(id))
+    const named = whole.causes.find((one) => faultsOfCause(one, faults).some((fault) => ended.includes(fault)))
+    if (named !== undefined)
+      return {
+        ...incident,
+        title: named.title,
+        causes: [named],
+        faults,
+        whole,
+        leading: ended,
+        isRepaired: ended.every(isRepaired),
+      }
     const about = own.length > 0 || first?.kind !== 'unknown' ? own : faults
     return { ...incident, faults, whole, leading: about, isRepaired: about.length > 0 && about.every(isRepaired) }
   }

@@ -3,7 +3,7 @@ import { removalText } from '../../../format/endReasons'
 import { faultLine, faultText, lastingFaults, progressText } from '../../../format/incidentFaults'
 import { needsRecovery } from '../../../format/recovery/needsRecovery'
 import { formatSpan } from '../../../format/units'
-import { criticalFaultsOf } from '../../../incidents/faultEnds'
+import { criticalFaultsOf, hasSubject } from '../../../incidents/faultEnds'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { hasCauseEnded } from '../incidents/corrections'
 import { faultsOfCause, isRepaired, type PresentIncident } from '../incidents/presentIncident'
@@ -28,7 +28,7 @@ interface Input {
 
 const idsOf = (faults: readonly IncidentFault[]) => faults.map(({ id }) => id)
 
-/** Selects what the alert's title is about. A critical one also says why it is critical, if what is left is not. */
+/** Selects what the alert's title is about. It also names what it pages for, if that has ended. */
 function focusOf({ alert, incident: present, cluster }: Input) {
   const { faults, whole } = present
   const [cause] = present.causes
@@ -40,25 +40,25 @@ function focusOf({ alert, incident: present, cluster }: Input) {
   const isRest =
     critical.length > 0 &&
     (present.severity !== 'critical' || (present.remainder === undefined && cause?.kind !== whole.causes[0]?.kind))
-  const passed = isRest ? critical.filter(isPast) : []
+  const reasons = isRest ? critical : faults.filter(({ id }) => alert.pagesFor?.includes(id))
+  const passed = isOver ? [] : reasons.filter(isPast)
   const incident: PresentIncident =
     isRest && isOver
       ? { ...present, title: whole.title, causes: whole.causes, impact: whole.impact, leading: critical }
-      : { ...present, ...(passed.length > 0 && { impact: whole.impact }) }
-  const removed = incident.leading.filter(({ isRemoved }) => isRemoved).flatMap(({ members }) => members)
+      : { ...present, ...(isRest && passed.length > 0 && { impact: whole.impact }) }
+  const { leading } = incident
+  const removed = leading.filter(({ isRemoved }) => isRemoved).flatMap(({ members }) => members)
+  const isUnseen = leading.some((fault) => fault.isEndUnseen && hasSubject(fault))
+  const note = removed.length > 0 ? removalText(removed) : isUnseen ? 'no longer observed' : 'already over'
+  const title = isOver ? `${incident.title} (${note})` : incident.title
   return {
     incident,
-    isOver,
+    isOver: isOver && !isUnseen,
     isDisarmed,
-    title: isOver
-      ? `${incident.title} (${removed.length > 0 ? removalText(removed) : 'already over'})`
-      : [incident.title, ...passed.map(pastText)].join('. '),
-    titled: isOver ? incident.leading : [...incident.leading, ...passed],
+    title: [title, ...passed.map(pastText)].join('. '),
+    titled: [...leading, ...passed],
     // The end of a critical alert names the critical part, even if the rest goes on.
-    end: {
-      title: isRest && !isOver ? whole.title : undefined,
-      faults: critical.length > 0 ? critical : incident.leading,
-    },
+    end: { title: isRest && !isOver ? whole.title : title, faults: critical.length > 0 ? critical : leading },
   }
 }
 
@@ -98,7 +98,8 @@ export function firingIncidentContext(input: Input): Context {
   const inTitle = progress ? [...progress.ended, ...lasting] : titled
   const step = cause && {
     faults: idsOf(leading),
-    members: cause.members,
+    // The step for the network between all members names none of them.
+    members: cause.stepKind === 'network' ? [] : cause.members,
     pausesMember: cause.pausesMember === true,
     caution: (cause.pausesMember && incident.caution?.kind) || null,
   }
@@ -115,7 +116,7 @@ export function firingIncidentContext(input: Input): Context {
         : { also: [...(brief.also ?? []), ...linesOf(past, nowMs)] }),
     },
     needsRecovery: recovery,
-    subject: { summary: summaryOf(end.title ?? title), faultIds: idsOf(end.faults) },
+    subject: { summary: summaryOf(end.title), faultIds: idsOf(end.faults) },
     event: eventOf(incident, leading, isOver),
     state: {
       faults: [...new Set([...inTitle, ...lasting, ...(progress ? [] : past)])],

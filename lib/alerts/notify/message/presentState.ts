@@ -13,13 +13,12 @@ import { topicOf } from '../../rules/topicOf'
 import { aftermathMsOf } from '../incidents/aftermath'
 import { explains } from '../incidents/explains'
 import { recentIncidents } from '../incidents/incidentAlerts'
-import { labelsOf, type NotifiedAlert } from '../notification'
+import type { NotifiedAlert } from '../notification'
 import { minuteIn } from './zonedTime'
 
 /** Says what is true of a cluster's etcd now. */
 
 const maxNamed = 3
-const maxListed = 20
 const alertsLimit = 1_000
 const maxIncidents = 50
 /** The health label would only repeat the title of these causes. */
@@ -69,7 +68,11 @@ export async function stillFiring(scope: Scope, cluster: Cluster) {
   return {
     text: `${[...texts.slice(0, maxNamed), ...more].join('; ')}.`,
     otherFaults: active.flatMap(faultsOf),
-    otherAlerts: alerts.slice(0, maxListed).map(labelsOf),
+    otherAlerts: alerts.map(({ rule, severity, labels: { member } }) => ({
+      alertname: rule,
+      severity,
+      ...(member && { member }),
+    })),
   }
 }
 

@@ -27,8 +27,8 @@ export function titleText(lead: Entry, context: TextContext, length: number): st
   const opening = isChat(context.channel) ? lead.alert.severity : `FIRING:${firing}`
   const state = mark ?? (firing > 0 ? opening : 'RESOLVED')
   const { progress, shortProgress } = lead.alert.brief ?? {}
-  if ((mark === 'UPDATE' || lead.alert.pagesAgain) && progress) {
-    const start = `[${state}] ${lead.alert.cluster}: `
+  if (mark === 'UPDATE' && progress) {
+    const start = `[UPDATE] ${lead.alert.cluster}: `
     return line(start + (`${start}${progress}${delay}`.length <= length ? progress : shortProgress), delay)
   }
   const { subject, others = 0, bound = '' } = subjectOf(lead, listedAlerts(alerts))

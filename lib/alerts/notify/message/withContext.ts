@@ -74,9 +74,8 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const [rule, row] = [await ruleOf(alert), await clusterOf(scope, cluster.name)]
     const found = await reader.incident(row, alert.labels.incident ?? '')
     if (found === null) return null
-    const newIds = alert.pagesAgain ? alert.faultNews?.begun : []
     const states = found.record.isOpen ? await reader.memberStates(row, nowMs - recentMs, nowMs) : []
-    const incident = presentIncident(found.record, { present: presentOf(row, nowMs), states, nowMs }, newIds)
+    const incident = presentIncident(found.record, { present: presentOf(row, nowMs), states, nowMs }, alert.pagesFor)
     if (!alert.firing) return endedIncidentContext({ alert, incident, nowMs })
     return rule ? firingIncidentContext({ alert, incident, rule, cluster, isUpdate, timeZone, nowMs }) : null
   }
@@ -115,15 +114,14 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const { incident, member = null } = alert.labels
     if (isChangeEvent(alert)) return null
     if (alert.isOver || (!alert.firing && (alert.brief !== undefined || incident === undefined))) {
-      const { surroundings, brief: { cause, evidence, also } = {}, state: { faults, titleFaults } = {} } = alert
+      const { brief: { cause, evidence, also } = {}, state: { faults, titleFaults } = {} } = alert
       return {
-        ...(surroundings && { surroundings }),
         brief: { cause, evidence, also },
         state: { ...(faults && { faults, titleFaults }) },
       }
     }
     if (incident !== undefined) {
-      const key = [alert.id, isUpdate && [alert.earlierCause], alert.faultNews, alert.pagesAgain, alert.subject]
+      const key = [alert.id, isUpdate && [alert.earlierCause], alert.faultNews, alert.pagesFor, alert.subject]
       const id = JSON.stringify([...key, alert.firing, message.timeZone])
       return explanations(id, () => ofIncident(alert, cluster, isUpdate, message))
     }
@@ -153,7 +151,9 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const isChange = isChangeEvent(alert)
     const isAboutEtcd = rule !== undefined && !['keys', 'recording'].includes(topicOf(rule.measure))
     const health = isAboutEtcd ? shortHealthOf(cluster, nowMs, message.timeZone) : undefined
-    const isResolution = !alert.firing && !isChange && reason !== 'test' && !message.alerts[0]?.firing
+    const isResolution = alert.firing
+      ? alert.isOver || context?.brief?.saysOver
+      : !isChange && reason !== 'test' && !message.alerts[0]?.firing
     const left = isResolution ? await remainders(alert.cluster, () => stillFiring(scope, cluster)) : null
     const { text: leftText, ...others } = left ?? {}
     const hasCount = isAboutEtcd && memberCountBeside('', cluster) !== null

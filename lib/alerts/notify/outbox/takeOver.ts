@@ -42,7 +42,8 @@ export function takeOver(message: Notification, earlier: readonly QueuedMessage[
     if (next === undefined || (announcesChange(old) && !(keepAlive && next.firing))) return true
     if (next.firing) {
       const { isKnown, earlierCause, isAddition, faultNews, ...trigger } = next
-      newer.set(identity, trigger)
+      const pagesFor = [...(old.pagesFor ?? []), ...(next.pagesFor ?? [])]
+      newer.set(identity, { ...trigger, ...(pagesFor.length > 0 && { pagesFor }) })
       if (from.reason === 'firing') reason = 'firing'
     }
     return false

@@ -1,3 +1,4 @@
+import { faultText, lastingFaults } from '../../../format/incidentFaults'
 import { authorizationOf } from '../channels/channelSecrets'
 import {
   alertUrl,
@@ -8,7 +9,7 @@ import {
   stepsUrlOf,
 } from '../channels/decryptedChannel'
 import { postJson } from '../network/postJson'
-import { annotationsOf, isoOf, type NotifiedAlert } from '../notification'
+import { annotationsOf, isoOf, type NotifiedAlert, withSummary } from '../notification'
 import { type SendOutcome, sent } from '../sendOutcome'
 
 export const resendMs = 60_000
@@ -41,10 +42,16 @@ export const sendAlertmanager: Sender<'alertmanager'> = async (
 }
 
 /** Alertmanager notifies only for new labels, so each member that fails during an incident gets a copy of its alert. */
-const withLaterFailures = (alert: NotifiedAlert): NotifiedAlert[] => [
-  alert,
-  ...(alert.laterFailures ?? []).map((name) => ({ ...alert, labels: { ...alert.labels, failed_member: name } })),
-]
+function withLaterFailures(alert: NotifiedAlert): NotifiedAlert[] {
+  const copies = (alert.laterFailures ?? []).map((name) => {
+    const fault = lastingFaults(alert.state?.faults).find(({ members }) => `${members}` === name)
+    const text = alert.firing && fault ? faultText(fault) : `${name} failed during this incident`
+    // The cause and the step of the incident can be those of another member.
+    const { surroundings, brief, event, ...copy } = withSummary(alert, [`${alert.cluster}: ${text}`])
+    return { ...copy, labels: { ...alert.labels, failed_member: name } }
+  })
+  return [alert, ...copies]
+}
 
 /** Accepts either the base URL of an Alertmanager or the full API URL. */
 function alertsUrl(configured: string): string {

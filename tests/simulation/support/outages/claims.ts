@@ -1,6 +1,6 @@
 import type { Run } from './runOutages'
 import type { Period } from './schedule'
-import { lasts, messagesOf, periodOf, sight, subjectsOfFault, titleFaultsOf, wasSeenToEnd } from './statements'
+import { lasts, messagesOf, notice, periodOf, subjectsOfFault, titleFaultsOf, wasSeenToEnd } from './statements'
 import { overlaps, type Subject, secondsOf, subjectOf, truthOf } from './truth'
 
 /** Each statement and each step of a message must be true when the message is sent. */
@@ -8,10 +8,13 @@ import { overlaps, type Subject, secondsOf, subjectOf, truthOf } from './truth'
 /** A detector's own finding, such as a restart loop, claims no present state of a member. */
 const isState = ({ kind }) => kind !== 'other'
 
-/** Without a quorum no member has a leader, and one that starts then does not respond. */
-function looksBroken({ truth }: Run, subject: Subject, period: Period): boolean {
-  const { isEverBroken } = truthOf(truth)
-  return isEverBroken(subject, period) || isEverBroken('quorum', period)
+/** Without a quorum no member has a leader, and one that starts then does not respond until the quorum is back. */
+function looksBroken({ truth }: Run, subject: Subject, period: Period, kind = 'down'): boolean {
+  const { isBroken, isEverBroken } = truthOf(truth)
+  if (kind === 'no-leader' && isEverBroken('quorum', period)) return true
+  let { from } = period
+  while (subject !== 'quota' && isBroken('quorum', from)) from--
+  return isEverBroken(subject, { from, to: period.to })
 }
 
 export function falseAllClears(run: Run): string[] {
@@ -20,7 +23,7 @@ export function falseAllClears(run: Run): string[] {
   return messagesOf(requests).flatMap((message) => {
     const { at, status, alerts, named, ended } = message
     // A failure is named as a fault once it has lasted for some time. Until then only the count of members shows it.
-    const period = periodOf(truth, { at: at - 2 * sight })
+    const period = periodOf(truth, { at: at - notice })
     const isOmitted = (subject: Subject) =>
       !named.includes(subject) && isBrokenThroughout(subject, { from: period.from, to: at })
     const isGreen = status === 'resolved' && !alerts[0].annotations.end_reason
@@ -43,12 +46,14 @@ export function falseStates(run: Run): string[] {
     const { at, faults, otherFaults, healthyCounts } = message
     const period = periodOf(truth, message)
     const counts = secondsOf(period).map(healthyAt)
-    const claimed = [...faults, ...otherFaults].filter((one) => isState(one) && lasts(one)).flatMap(subjectsOfFault)
+    const claimed = [...faults, ...otherFaults].filter((one) => isState(one) && lasts(one))
     return [
       ...healthyCounts
         .filter((count) => count > Math.max(...counts) || count < Math.min(...counts))
         .map((count) => `${at}: ${count} members are called healthy`),
-      ...claimed.filter((one) => !looksBroken(run, one, period)).map((one) => `${at}: ${one} is called broken`),
+      ...claimed
+        .filter((one) => !looksBroken(run, subjectsOfFault(one)[0], period, one.kind))
+        .map(({ id }) => `${at}: ${id} is said to last`),
     ]
   })
 }
@@ -70,13 +75,16 @@ export function falseSteps(run: Run): string[] {
   return messagesOf(requests).flatMap((message) => {
     const period = periodOf(truth, message)
     return message.alerts.flatMap(({ state: { step, faults = [] } = {}, recoveryURL }) => {
-      const own = faults.filter((one) => isState(one) && step?.faults.includes(one.id))
-      const subjects = [
-        ...own.flatMap(subjectsOfFault),
-        ...(own.some(({ kind }) => kind !== 'nospace') ? step.members : []),
-      ]
-      const wrong = [...new Set(subjects)].filter((subject) => !looksBroken(run, subject, period))
+      const own = faults.filter(({ id }) => step?.faults.includes(id))
+      const states = own.filter(isState)
+      const kind = states[0]?.kind
+      const members = kind === undefined || kind === 'nospace' ? [] : step.members
+      const subjects = new Set([...states.flatMap(subjectsOfFault), ...members])
+      const wrong = [...subjects].filter((subject) => !looksBroken(run, subject, period, kind))
       return [
+        ...(own.length < (step?.faults.length ?? 0)
+          ? [`${message.at}: the step is for a fault that is not named`]
+          : []),
         ...wrong.map((subject) => `${message.at}: the step is for ${subject}, which works`),
         ...(recoveryURL && !isEverBroken('quorum', period) ? [`${message.at}: a recovery is advised`] : []),
       ]
@@ -88,7 +96,12 @@ export function falseSteps(run: Run): string[] {
 export function unsafeSteps({ truth, requests }: Run): string[] {
   return messagesOf(requests).flatMap((message) => {
     const pausesFirst = message.alerts.some(({ state }) => state?.step?.pausesMember && state.step.caution === null)
-    const isUnsafe = pausesFirst && truthOf(truth).isBrokenThroughout('tolerance', periodOf(truth, message))
+    // The text can only add to what the fields say.
+    const isUnmarked =
+      /^Next: .*(defrag|restart it)/m.test(message.text) &&
+      !message.alerts.some(({ state }) => state?.step?.pausesMember)
+    const isUnsafe =
+      (pausesFirst || isUnmarked) && truthOf(truth).isBrokenThroughout('tolerance', periodOf(truth, message))
     return isUnsafe ? `${message.at}: the step takes the quorum away` : []
   })
 }
@@ -98,7 +111,7 @@ export function wrongTimes(run: Run): string[] {
   const { truth, requests, startMs } = run
   const { isBroken, isEverBroken } = truthOf(truth)
   const secondOf = (time: string) => (Date.parse(time) - startMs) / 1_000
-  const around = (at: number): Period => ({ from: at - sight, to: at + sight })
+  const around = (at: number): Period => ({ from: at - notice / 2, to: at + notice / 2 })
   const isSeen = (at: number) => !truth.restarts.some((one) => overlaps(one, around(at)))
   /** Whether the subject, or the quorum that it needs, began or ceased to be broken at about that time. */
   const turns = (subject: Subject, time: string, toBroken: boolean) =>
@@ -119,11 +132,15 @@ export function wrongTimes(run: Run): string[] {
           : `${at}: ${subject} did not last from ${secondOf(fault.from)} to ${fault.to && secondOf(fault.to)}`
       })
       const titled = titleFaultsOf(state)
-      const isDated = (time: string, field: 'from' | 'to') => titled.some((one) => one[field] === time)
+      // The only fault of an incident has the incident's times, which span its earlier occurrences too.
+      const isDated = (time: string, field: 'from' | 'to') =>
+        titled.some((one) =>
+          state.faults.length === 1 && isState(one)
+            ? turns(subjectsOfFault(one)[0], time, field === 'from')
+            : state.faults.length === 1 || one[field] === time,
+        )
       const hasOwnTimes =
-        titled.length === 0 ||
-        state.faults.length === 1 ||
-        (isDated(from, 'from') && (status === 'firing' || to === undefined || isDated(to, 'to')))
+        titled.length === 0 || (isDated(from, 'from') && (status === 'firing' || to === undefined || isDated(to, 'to')))
       return hasOwnTimes ? wrong : [...wrong, `${at}: the times are not those of the title's faults`]
     }),
   )

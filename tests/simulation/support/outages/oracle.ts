@@ -19,6 +19,7 @@ import {
   type Message,
   messagesOf,
   namedWithin,
+  notice,
   retryDelay,
   sight,
 } from './statements'
@@ -82,7 +83,9 @@ function unpagedFailures(run: Run): string[] {
   const pages = pagerEvents(run).filter((event) => event.pages)
   return truth.faults.flatMap((fault) => {
     const due = dueOf(truth, fault)
-    const isFirst = !truth.faults.some((one) => one.member === fault.member && one.from < fault.from)
+    const isFirst = !truth.faults.some(
+      (one) => one.member === fault.member && one.from < fault.from && one.kind !== 'stop',
+    )
     const isOwed = due !== null && isFirst && truthOf(truth).conditionAt(fault.member, due) !== 'removed'
     const isPaged = pages.some(({ at }) => fault.from <= at && at <= due)
     return isOwed && !isPaged ? `${subjectOf(fault)} does not page by ${due}` : []
@@ -144,7 +147,7 @@ function pagerEvents({ requests }: Run) {
 function extraPages(run: Run): string[] {
   const pages = pagerEvents(run).filter((event) => event.pages)
   const failsAnew = (at: number, index: number) =>
-    run.truth.faults.some(({ member, from }) => member && from < at && from > pages[index - 1]?.at - 2 * sight)
+    run.truth.faults.some(({ member, from }) => member && from < at && from > pages[index - 1]?.at - notice)
   const isMilder = ({ at, payload }, index: number) =>
     payload.severity === 'warning' &&
     !failsAnew(at, index) &&
@@ -180,7 +183,7 @@ function extraPages(run: Run): string[] {
 
 /** Two updates about one incident are never seconds apart, unless they have waited for the receiver. */
 function hastyUpdates({ truth, requests }: Run): string[] {
-  const updates = acceptedBy('webhook', requests).filter(({ title }) => title.startsWith('[UPDATE]'))
+  const updates = acceptedBy('webhook', requests).filter(({ reason }) => reason === 'updated' || reason === 'changed')
   const hasWaited = (at: number) => truth.receiverOutages.some(({ from, to }) => from <= at && at < to + retryDelay)
   return updates
     .filter(({ at, groupKey }, index) =>

@@ -8,7 +8,9 @@ import { overlaps, type Subject } from './truth'
 /** The manual's limits, in seconds. */
 export const detection = 60
 /** A message can lag behind the cluster by a poll and the save of its result. */
-export const sight = 15
+export const sight = 8
+/** A fault is dated and named within this time. */
+export const notice = 20
 export const retryDelay = 60
 export const endedWithin = detection + 300 + 60
 
@@ -56,7 +58,7 @@ export const titleFaultsOf = ({ faults = [], titleFaults = [] } = {}) =>
 export type Message = ReturnType<typeof messagesOf>[number]
 
 export function messagesOf(requests: readonly Request[]) {
-  return acceptedBy('webhook', requests).map(({ at, status, reason, groupKey, title, alerts }) => {
+  return acceptedBy('webhook', requests).map(({ at, status, reason, groupKey, title, text, alerts }) => {
     const states = alerts.map(({ state = {} }) => state)
     const faults = states.flatMap(({ faults = [] }) => faults)
     const fires = ({ status, state }) => status === 'firing' && !state?.isOver
@@ -69,7 +71,7 @@ export function messagesOf(requests: readonly Request[]) {
       ...ofRules(alerts.filter(fires)),
     ]
     return {
-      ...{ at, status, reason, groupKey, title, alerts, faults, otherFaults, reported },
+      ...{ at, status, reason, groupKey, title, text, alerts, faults, otherFaults, reported },
       /** A resolution also says what else is wrong. */
       named: [...reported, ...otherFaults.flatMap(subjectsOfFault), ...otherAlerts.flatMap(subjectsOfRule)],
       ended: [

@@ -411,3 +411,21 @@ describe('the critical alert of a member without a leader', () => {
     expect((await partitioned(channel, member)).sent()).toContain('firing [noLeader] []')
   })
 })
+
+it('pages for a member that fails during an incident without faults', async () => {
+  let incident = { ...incidentOf('unknown', { members: [] }), faults: [] }
+  const { set, sent, wait, clock, received } = await running([fakeChannel('hook')], async () => [incident])
+  await set('incident')
+  await wait(120)
+  const fault = {
+    id: 'member m1',
+    kind: 'down',
+    members: ['m1'],
+    from: new Date(clock.nowMs()).toISOString(),
+    to: null,
+  }
+  incident = { ...incidentOf('member-down'), faults: [fault] }
+  await wait(60)
+  expect(sent().filter((line) => line.startsWith('firing'))).toHaveLength(2)
+  expect(received.at(-1).notification.relapses).toBe(1)
+})
