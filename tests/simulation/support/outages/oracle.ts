@@ -220,12 +220,17 @@ function differingChats({ truth, requests }: Run): string[] {
   const isAmong = (one, others) =>
     others.some((other) => Math.abs(other.at - one.at) < 2 && subjectIn(other) === subjectIn(one))
   const [chat, hook] = [chatMessages(requests), messagesOf(requests)]
+  // A program gets an end later while its successor is still to be sent, which divides the message.
+  const isSplit = ({ reason, alerts }: Message) =>
+    reason === 'changed' && alerts.every(({ status }) => status === 'resolved')
   // People who have read that it is over get no resolution.
   const isSpared = ({ at, groupKey, status }: Message) =>
     status === 'resolved' &&
     hook.some((one) => one.at < at && one.groupKey === groupKey && one.status === 'firing' && one.reported.length === 0)
   return [
     ...chat.filter((one) => !isAmong(one, hook)).map((one) => ({ ...one, of: 'chat' })),
-    ...hook.filter((one) => !isAmong(one, chat) && !isSpared(one)).map((one) => ({ ...one, of: 'webhook' })),
+    ...hook
+      .filter((one) => !isAmong(one, chat) && !isSpared(one) && !isSplit(one))
+      .map((one) => ({ ...one, of: 'webhook' })),
   ].flatMap(({ at, of, title }) => (isRetried(at) ? [] : `${at}: only the ${of} gets "${title}"`))
 }
