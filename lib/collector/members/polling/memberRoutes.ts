@@ -54,6 +54,8 @@ export class MemberRoutes {
   readonly #transport: MemberTransport
   readonly #configured: readonly MemberRoute[]
   readonly #advertised = new Map<string, MemberRoute>()
+  /** What each member advertised in the last member list. */
+  #clientUrls: ReadonlyMap<string, string> = new Map()
 
   constructor(endpoints: readonly string[], transport: MemberTransport) {
     this.#transport = transport
@@ -62,11 +64,7 @@ export class MemberRoutes {
 
   /** Returns the routes for the next poll. `covered` lists the members that have a dedicated configured endpoint. */
   toPoll(listed: readonly ListedMember[], covered: ReadonlySet<string>): readonly MemberRoute[] {
-    const members = new Set(listed.map((m) => m.id))
-    for (const { respondedMs } of members.size === 0 ? [] : this.#all()) {
-      // Forgets replaced members, so that their address does not look like a load balancer.
-      for (const id of respondedMs.keys()) if (!members.has(id)) respondedMs.delete(id)
-    }
+    if (listed.length > 0) this.#forgetDeparted(listed)
     const configured = new Set(this.#configured.map((r) => r.endpoint))
     const wanted = new Set<string>()
     for (const member of listed.filter((m) => !covered.has(m.id)).slice(0, advertisedMembersLimit)) {
@@ -86,9 +84,18 @@ export class MemberRoutes {
     return this.#all()
   }
 
-  /** Returns the route on which the member last responded. Configured routes are preferred. */
+  /**
+   * Returns the route at which the member responds. A route remembers its member after it has failed, so that its silence
+   * counts against that member. Such a route is returned only if no other has responded since.
+   */
   of(memberId: string): MemberRoute | null {
-    return this.#all().find((r) => r.memberId === memberId && !r.isForeign) ?? null
+    const respondedMs = (route: MemberRoute) => route.respondedMs.get(memberId) ?? 0
+    const routes = this.#all()
+      .filter((r) => r.memberId === memberId && !r.isForeign)
+      .sort((a, b) => respondedMs(b) - respondedMs(a))
+    // A load balancer can pass the next request to another member.
+    const own = routes.find((r) => r.respondedMs.size === 1)
+    return (own?.lastError === null ? own : routes[0]) ?? null
   }
 
   /** Returns the ID of the member at an endpoint, or null unless there is exactly one. */
@@ -107,6 +114,20 @@ export class MemberRoutes {
   close(): void {
     for (const route of this.#all()) route.source.close()
     this.#advertised.clear()
+  }
+
+  /** Forgets where replaced and moved members responded, so that a reused address does not look like a load balancer. */
+  #forgetDeparted(listed: readonly ListedMember[]): void {
+    const before = this.#clientUrls
+    this.#clientUrls = new Map(listed.map(({ id, clientUrls }) => [id, clientUrls.join()]))
+    for (const route of this.#all()) {
+      for (const id of route.respondedMs.keys()) {
+        const urls = this.#clientUrls.get(id)
+        const hasMoved =
+          before.has(id) && before.get(id) !== urls && (route.memberId !== id || route.lastError !== null)
+        if (urls === undefined || hasMoved) route.respondedMs.delete(id)
+      }
+    }
   }
 
   #all(): readonly MemberRoute[] {
