@@ -6,6 +6,7 @@ import { type ChangeSource, changeSourceOf } from './changeSource'
 import { ChangeTally } from './changeTally'
 import { membershipMetrics, repeatedNames } from './currentMembers'
 import { type Dependencies, lookbackMs } from './dependencies'
+import { roundMetrics } from './endedSamples'
 import type { Measured } from './measured'
 import { pauseMetrics, RecordingPauses } from './recordingPauses'
 import { RuleFreshness } from './ruleFreshness'
@@ -223,7 +224,11 @@ function collect(dependencies: readonly Dependencies[]): Collected {
   // Member health and membership are loaded too, because they decide whether a member's last samples are still valid.
   const readsOnlyChanges =
     metrics.size === 0 && [...states.values()].every(({ state }) => stateTable[state].kind === 'changes')
-  if (!readsOnlyChanges) for (const name of ['up', ...membershipMetrics]) metric(name, lookbackMs)
+  if (!readsOnlyChanges) {
+    for (const name of ['up', ...membershipMetrics]) metric(name, lookbackMs)
+    // A selector with an offset extends the window of `up`, and needs the rounds of that time too.
+    for (const name of roundMetrics) metric(name, metrics.get('up') ?? lookbackMs)
+  }
   return { metrics, states, tallies }
 }
 

@@ -119,7 +119,7 @@ function readLeaf(leaf: Leaf, view: MetricView): readonly Measured[] {
   const { nowMs } = view
   switch (leaf.op) {
     case 'latest':
-      return measuredBy(view, leaf, (series) => latestOf(series, view))
+      return measuredBy(view, leaf, (series) => latestOf(leaf.metric, series, view))
     case 'window':
       return measuredBy(view, leaf, (series) => windowValue(leaf.fn, series, { ...leaf, nowMs }))
     case 'quantile': {

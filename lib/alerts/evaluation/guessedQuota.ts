@@ -1,6 +1,6 @@
 import { type AlertRuleInput, quotaGuessedMetric } from '../../contract'
 import type { Dependencies } from './dependencies'
-import { newestWithin } from './states/sampledStates'
+import { newestWithin } from './latestValue'
 import type { MetricView } from './view'
 
 /** A quota that is only guessed from etcd's default may be far too low, so no rule that reads it is critical. */

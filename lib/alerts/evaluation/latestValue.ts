@@ -1,16 +1,25 @@
 import { latestPollMs, membershipOf } from './currentMembers'
 import { lookbackMs } from './dependencies'
+import { endedMs } from './endedSamples'
+import type { StateView } from './states/state'
 import type { MetricView, SampleSeries } from './view'
 
 /**
- * Returns a gauge's newest value. Returns null if that value is too old or its member has since stopped responding.
+ * Returns a gauge's newest value. Returns null if that value is too old or has ended, or if its member has since stopped responding.
  * Counters give null, because only their increases are stored. Validation rejects rules that need a counter's total.
  */
-export function latestOf(series: SampleSeries, view: MetricView): number | null {
+export function latestOf(metric: string, series: SampleSeries, view: MetricView): number | null {
   if (series.kind !== 'gauge') return null
-  const newest = series.rows[series.firstAfter(view.nowMs) - 1]
-  if (newest === undefined || newest.atMs <= view.nowMs - lookbackMs) return null
-  return isOfRemovedMember(series, view) || isOfDownMember(series, view) ? null : newest.value
+  return isOfRemovedMember(series, view) || isOfDownMember(series, view) ? null : currentValue(metric, series, view)
+}
+
+/** Returns the newest value unless it is too old or has ended, even if its member is down or was removed. */
+export const currentValue = (metric: string, series: SampleSeries, view: StateView) =>
+  endedMs(metric, series, view) === null ? newestWithin(series, view.nowMs) : null
+
+export function newestWithin(series: SampleSeries, nowMs: number): number | null {
+  const newest = series.rows[series.firstAfter(nowMs) - 1]
+  return newest === undefined || newest.atMs <= nowMs - lookbackMs ? null : newest.value
 }
 
 export const newestMs = (series: SampleSeries, { nowMs }: MetricView) =>
@@ -25,11 +34,11 @@ export const isOfDownMember = (series: SampleSeries, view: MetricView) =>
 
 /** Returns the time of the member's latest scrape if that scrape failed, otherwise negative infinity. */
 function lastSeenDownMs(view: MetricView, memberId: string | undefined): number {
-  if (memberId === undefined) return Number.NEGATIVE_INFINITY
-  for (const up of view.series('up')) {
-    if (up.labels.member_id !== memberId) continue
-    const newest = up.rows[up.firstAfter(view.nowMs) - 1]
-    if (newest !== undefined) return newest.value === 0 ? newest.atMs : Number.NEGATIVE_INFINITY
+  let latest = { atMs: Number.NEGATIVE_INFINITY, value: 1 }
+  // A member that is named by its address has another series after it has moved.
+  for (const up of memberId === undefined ? [] : view.series('up')) {
+    const newest = up.labels.member_id === memberId ? up.rows[up.firstAfter(view.nowMs) - 1] : undefined
+    if (newest !== undefined && newest.atMs > latest.atMs) latest = newest
   }
-  return Number.NEGATIVE_INFINITY
+  return latest.value === 0 ? latest.atMs : Number.NEGATIVE_INFINITY
 }

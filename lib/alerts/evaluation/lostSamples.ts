@@ -2,6 +2,7 @@ import { groupBy } from '../../core/groupBy'
 import type { EndVerdict } from '../rules/endReasons'
 import { membershipOf } from './currentMembers'
 import { type Dependencies, lookbackMs, ruleDependencies } from './dependencies'
+import { endedMs, endsWithTrouble } from './endedSamples'
 import { evaluate } from './evaluate'
 import { presentLabels } from './keptLabels'
 import { isOfDownMember, isOfRemovedMember, newestMs } from './latestValue'
@@ -55,7 +56,7 @@ export function lostSamplesOf(prepared: PreparedRule, alert: AlertState, endsMs:
     [...groupBy(ownSeries(metric), (series) => series.labels.member_id).values()].some(
       (ofMember) =>
         ofMember.every(isGone) &&
-        !ofMember.every((series) => hadLeftBy(activeMs, series, windowOf(metric), dependencies, view)),
+        !ofMember.every((series) => hadLeftBy(activeMs, metric, series, windowOf(metric), dependencies, view)),
     )
   const hasLostMember = (metric: string) => hasMemberWith(metric, hasStopped(metric))
   const hasLateMember = (metric: string) =>
@@ -65,6 +66,14 @@ export function lostSamplesOf(prepared: PreparedRule, alert: AlertState, endsMs:
         hasStopped(metric)(series) || endsMs - newestMs(series, view) > lateAfterIntervals * intervalOf(series, view),
     )
   const reportsAbsence = rule.measure.kind === 'promql' && absencePattern.test(rule.measure.expr)
+  // A series that has ended can continue, so its alert waits for as long as a sample is valid at most.
+  const isInterrupted = (metric: string) => (series: SampleSeries) =>
+    endedMs(metric, series, view) !== null &&
+    view.nowMs - newestMs(series, view) < lookbackMs &&
+    !isOfRemovedMember(series, view) &&
+    !isOfDownMember(series, view)
+  const isUnknown = (metric: string) => !endsWithTrouble(metric) && hasMemberWith(metric, isInterrupted(metric))
+  if (!reportsAbsence && !dependencies.readsPast && metrics.some(isUnknown)) return 'undecided'
   const hasValue = evaluate(expression, view).some((measured) => labelsKey(measured.labels) === labelsKey(labels))
   const isLost =
     (!hasValue && metrics.every((metric) => ownSeries(metric).every(hasStopped(metric)))) ||
@@ -90,13 +99,14 @@ function intervalOf(series: SampleSeries, view: MetricView): number {
 /** Whether a series had stopped and no longer counted when the alert began. Its loss then cannot end the alert. */
 function hadLeftBy(
   activeMs: number,
+  metric: string,
   series: SampleSeries,
   windowMs: number,
   { readsPast }: Dependencies,
   view: MetricView,
 ): boolean {
   const silentMs = activeMs - newestMs(series, view)
-  if (silentMs >= windowMs) return true
+  if (silentMs >= windowMs || (!readsPast && (endedMs(metric, series, view) ?? Infinity) <= activeMs)) return true
   // A scrape that fails takes longer, so one missed sample does not show that the member was known to be down.
   if (silentMs <= 2 * intervalOf(series, view)) return false
   if (!readsPast) return isOfDownMember(series, view) || isOfRemovedMember(series, view)

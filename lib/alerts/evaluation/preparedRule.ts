@@ -5,6 +5,7 @@ import { reachableMeasure } from '../rules/burstRule'
 import { expressionOf } from '../rules/expressionOf'
 import { unitOf } from '../rules/unitOf'
 import { type Dependencies, lookbackMs, ruleDependencies } from './dependencies'
+import { isPolled } from './endedSamples'
 import { evaluate } from './evaluate'
 import { isQuotaGuessed, readsQuota, withoutCritical } from './guessedQuota'
 import { holdsOf } from './holds'
@@ -58,11 +59,13 @@ const intervalSamples = 10
  * slow scrapes. Without this check, stale samples could make a pending alert fire.
  */
 export function stepOptionsAt(
-  { dependencies }: PreparedRule,
+  { dependencies, inputs }: PreparedRule,
   view: MetricView,
   { maxStepMs }: TransitionOptions,
 ): TransitionOptions {
-  const readsMembers = [...dependencies.metrics.keys()].some((name) => name === 'up' || name.startsWith('etcd_'))
+  const readsMembers =
+    [...dependencies.metrics.keys()].some((name) => name === 'up' || name.startsWith('etcd_')) ||
+    inputs?.metrics.some(isPolled)
   return { maxStepMs: readsMembers && !isObserved(view) ? 0 : maxStepMs }
 }
 

@@ -11,7 +11,7 @@ import { type Spans, spansWithin, type TimeWindow } from './windowFunctions'
 /** Reads the stored series that a PromQL selector matches. */
 
 export function selectLatest(selector: Selector, view: MetricView): Measured[] {
-  return measureEach(selector, view, (series) => [latestOf(series, view)])
+  return measureEach(selector, view, (series) => [latestOf(selector.metric, series, view)])
 }
 
 export function selectRange(node: RangeCall & { of: Selector }, view: MetricView): Measured[] {

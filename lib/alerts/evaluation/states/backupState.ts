@@ -3,7 +3,7 @@ import { backupHistory, scrapeMarker, snapshotTimes } from '@/lib/history/member
 import { outdatedSinceMs } from '@/lib/history/members/backupAge'
 import { backupChecksUntil, lastGoodOf } from '@/lib/history/members/reportedBackups'
 import { lookbackMs } from '../dependencies'
-import { newestWithin } from './sampledStates'
+import { newestWithin } from '../latestValue'
 import type { RecordedState } from './state'
 
 /** Hours since the last snapshot, or since the first scrape if none was seen. No value while no member is scraped. */

@@ -8,7 +8,7 @@ import {
   sinceLastShrink,
 } from '@/lib/history/members/quota'
 import { lookbackMs } from '../dependencies'
-import { newestWithin } from './sampledStates'
+import { currentValue } from '../latestValue'
 import type { RecordedState, StateView } from './state'
 
 /**
@@ -60,7 +60,7 @@ function hoursLeft(view: StateView): number | null {
 function quotaOf(view: StateView, memberId: string | undefined): number | null {
   for (const series of view.series(quotaMetric)) {
     if (series.labels.member_id !== memberId) continue
-    const bytes = newestWithin(series, view.nowMs)
+    const bytes = currentValue(quotaMetric, series, view)
     if (bytes !== null && bytes > 0) return bytes
   }
   return null

@@ -4,6 +4,7 @@ import { formatSpan } from '@/lib/format/units'
 import { overloadedStaleAfterMs } from '@/lib/history/common/recordedSnapshot'
 import { fromLatestPoll, membershipOf, repeatedNames } from '../currentMembers'
 import { lookbackMs } from '../dependencies'
+import { currentValue } from '../latestValue'
 import { labelsKey, type Measured } from '../measured'
 import type { SampleSeries } from '../view'
 import type { SampledState, StateView } from './state'
@@ -23,7 +24,7 @@ function newestOf(
       const found = new Map<string, Measured>()
       const repeated = labels.includes('member') ? repeatedNames(view) : []
       for (const series of view.series(metric)) {
-        const newest = newestWithin(series, view.nowMs)
+        const newest = currentValue(metric, series, view)
         const mapped = newest === null ? null : value(newest, view.nowMs)
         if (mapped === null) continue
         const { member = '', member_id = '' } = series.labels
@@ -40,11 +41,6 @@ function newestOf(
       return [...found.values()]
     },
   }
-}
-
-export function newestWithin(series: SampleSeries, nowMs: number): number | null {
-  const newest = series.rows[series.firstAfter(nowMs) - 1]
-  return newest === undefined || newest.atMs <= nowMs - lookbackMs ? null : newest.value
 }
 
 const labelCache = new WeakMap<SampleSeries, Readonly<Record<string, string>>>()

@@ -1,19 +1,15 @@
 import { unobservedMembersMetric, unreadableResourceMetric, writeSilenceMetric } from '@/lib/contract'
 import { acceptRoleAdvice, expiryAdvice, smallerScopeAdvice } from '@/lib/format/unreadable'
 import { lookbackMs } from '../dependencies'
-import type { SampleSeries } from '../view'
+import { statusRound } from '../endedSamples'
+import { currentValue } from '../latestValue'
 import type { RecordedState, SampledState, StateView } from './state'
-
-/** The collector writes this metric together with every other sample of its own status. */
-const statusMetric = 'etcdscope_source_reachable'
 
 /** Returns the series of a metric that the collector's latest status has, each with its value. */
 function inLatestStatus(view: StateView, metric: string) {
-  const newest = (series: SampleSeries) => series.rows[series.firstAfter(view.nowMs) - 1]
-  const statusMs = Math.max(view.nowMs - lookbackMs, ...view.series(statusMetric).map((one) => newest(one)?.atMs ?? 0))
   return view.series(metric).flatMap((series) => {
-    const row = newest(series)
-    return row !== undefined && row.atMs >= statusMs ? { labels: series.labels, value: row.value } : []
+    const value = currentValue(metric, series, view)
+    return value === null ? [] : { labels: series.labels, value }
   })
 }
 
@@ -23,7 +19,7 @@ const adviceByReason: Readonly<Record<string, string>> = { 'too-slow': smallerSc
 /** 1 for each resource that the cluster fails to serve. All lost permissions share one series, as they have one cause. */
 export const resourceUnreadable: RecordedState = {
   kind: 'record',
-  metrics: () => ({ [unreadableResourceMetric]: lookbackMs, [statusMetric]: lookbackMs }),
+  metrics: () => ({ [unreadableResourceMetric]: lookbackMs, [statusRound]: lookbackMs }),
   read: async (_reader, cluster) => (view) => {
     const all = inLatestStatus(view, unreadableResourceMetric).map(({ labels }) => labels)
     const failing = all
@@ -50,13 +46,13 @@ export const resourceUnreadable: RecordedState = {
 /** It has no labels, so that another member or cause starts no second alert. */
 export const membersUnobserved: SampledState = {
   kind: 'samples',
-  metrics: () => ({ [unobservedMembersMetric]: lookbackMs, [statusMetric]: lookbackMs }),
+  metrics: () => ({ [unobservedMembersMetric]: lookbackMs, [statusRound]: lookbackMs }),
   at: (view) =>
     inLatestStatus(view, unobservedMembersMetric).map(({ labels, value }) => ({ labels: {}, value, details: labels })),
 }
 
 export const kubernetesSilentSeconds: SampledState = {
   kind: 'samples',
-  metrics: () => ({ [writeSilenceMetric]: lookbackMs, [statusMetric]: lookbackMs }),
+  metrics: () => ({ [writeSilenceMetric]: lookbackMs, [statusRound]: lookbackMs }),
   at: (view) => inLatestStatus(view, writeSilenceMetric),
 }
