@@ -7,6 +7,7 @@ import { listFacts } from '../facts/listFacts'
 import type { DetectorFinding } from '../finding'
 import { isEffect, rankCauses } from '../rankCauses'
 import { membershipOf } from '../timeline/clusterChanges'
+import { linesIn } from '../timeline/logLines'
 import type { MemberHistory } from '../timeline/memberHistory'
 import { votersAt } from '../timeline/outages'
 import { SampleGrid, stepMs } from '../timeline/sampleGrid'
@@ -103,9 +104,20 @@ function votersOf(timeline: Timeline, { atMs, leaderlessMs, fromMemberId }: Lead
   return timeline.histories.flatMap(({ states, outages, ...history }) => {
     if (history.memberId !== fromMemberId && !names.includes(history.name)) return []
     const responded = states.find((one) => one.state !== 'down' && one.toMs > atMs)
+    // A member that cannot be polled has no state while it works, but its new process can still be scraped or logged.
+    const sinceMs = atMs - leaderlessMs
+    const seenMs = Math.min(
+      responded?.fromMs ?? Number.POSITIVE_INFINITY,
+      ...history.lifetimes.flatMap(({ startMs, firstSeenMs }) =>
+        startMs > sinceMs && firstSeenMs > atMs ? firstSeenMs : [],
+      ),
+      ...linesIn(timeline, { fromMs: atMs, toMs: timeline.span.toMs, members: [history.name] }, 'ready').map(
+        (line) => line.atMs,
+      ),
+    )
     return {
       ...history,
-      respondedMs: responded === undefined ? null : Math.max(atMs, responded.fromMs),
+      respondedMs: Number.isFinite(seenMs) ? Math.max(atMs, seenMs) : null,
       wasRemoved: seats.findLast(({ member }) => member === history.name)?.to === null,
     }
   })

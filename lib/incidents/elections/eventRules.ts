@@ -195,8 +195,9 @@ export const eventRules: readonly EventRule[] = [
       )
         return null
       const backMs = leaderOf(election)?.respondedMs ?? null
-      const outcome = backMs === null ? 'No recovery was observed' : `It was next seen ${offsetText(backMs, election)}`
-      return { score: 0.9, evidence: `${nameOf(election)} stopped responding. ${outcome}` }
+      // This text is stored, so it must stay true if the member returns later or unobserved.
+      const outcome = backMs === null ? '' : `. It was next seen ${offsetText(backMs, election)}`
+      return { score: 0.9, evidence: `${nameOf(election)} stopped responding${outcome}` }
     },
   },
   {

@@ -190,7 +190,7 @@ const incidents: { name: string; incident: Incident; kinds: string[]; evidence: 
     name: 'a leader that is down and has not recovered',
     incident: { m1: { down: [span(-1, 60)], respondedMs: null, lifetimes: [lifetime(-86_400, -900, -5)] } },
     kinds: ['member-down'],
-    evidence: /No recovery was observed$/,
+    evidence: /^m1 stopped responding$/,
   },
   {
     name: 'a freeze and a restart are indistinguishable without scrapes',
