@@ -32,12 +32,12 @@ import { createHealthChangeDetector } from './metrics/healthChangeDetector'
 import { MetricsScraper } from './metrics/metricsScraper'
 import { type NamedMetrics, noNamedMetrics } from './metrics/namedMetrics'
 import { quorumSamples } from './metrics/quorumSamples'
-import { stallSample, statusSamples } from './metrics/statusSamples'
+import { exitSample, stallSample, statusSamples } from './metrics/statusSamples'
 import { headOfMajority, reportingReads } from './polledHeads'
 import { degradationOf } from './polling/degradation'
 import { expireHealth } from './polling/expireHealth'
+import { IdleConnections } from './polling/idleConnections'
 import type { KnownMember } from './polling/knownMembers'
-import { LeaderConnection } from './polling/leaderConnection'
 import { MemberRoutes } from './polling/memberRoutes'
 import { QuietCheck, type Renewals } from './polling/quietCheck'
 import { ReadProbes } from './polling/readProbes'
@@ -156,7 +156,9 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   const scraper = new MetricsScraper(vitals, settings.metricsUrls, timing.nowMs, log)
   const readProbes = new ReadProbes(routes, timing)
   const quietCheck = new QuietCheck(readProbes, timing, intervalFactor, options.renewals)
-  const leaderConnection = new LeaderConnection(transport, clock)
+  const idleConnections = new IdleConnections(transport, clock, (member, exit, atMs) =>
+    store([exitSample(member, exit)], atMs),
+  )
   const hashChecker = new HashChecker(hashTargets, clock, log)
   const revisionChecker = new RevisionChecker(revisionTargets, clock, log)
   const lateHandovers = new LateHandovers(cluster, options.reader)
@@ -184,7 +186,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
 
   /** If the cluster is quiet, checks with one read that nothing changed. False means a full poll is due. */
   async function confirmQuiet(): Promise<boolean> {
-    if (settings.fixedIntervals?.includes('status') || leaderConnection.disconnect !== null) return false
+    if (settings.fixedIntervals?.includes('status') || idleConnections.leaderDisconnect !== null) return false
     const startedMs = clock.nowMs()
     const memberId = await quietCheck.confirm()
     if (memberId === null || latest === null) return false
@@ -199,7 +201,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   async function pollLoop(): Promise<void> {
     const responseTimeoutMs = settings.responseTimeoutMs ?? null
     poller = new StatusPoller({
-      leaderConnection,
+      idleConnections,
       routes,
       membership,
       vitals,
@@ -213,14 +215,14 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     while (!signal.aborted) {
       const fromMs = timing.elapsedMs()
       if (await confirmQuiet()) {
-        await leaderConnection.waitForPoll(Math.max(50, untilDueMs('status', fromMs)), signal)
+        await idleConnections.waitForPoll(Math.max(50, untilDueMs('status', fromMs)), signal)
         continue
       }
       try {
         // The first polls after the leader disconnects measure how long the handover takes. They omit the linearizable
         // read, which could delay them. Later polls include the read, to show whether that leader still leads.
         const isLeaving =
-          leaderConnection.disconnect !== null && latest?.leader?.isLeading && latest.leader.successor === null
+          idleConnections.leaderDisconnect !== null && latest?.leader?.isLeading && latest.leader.successor === null
         const withRead = isLeaving ? fastPolls >= fastPollsPerRead : fastPolls % fastPollsPerRead === 0
         const startedMs = clock.nowMs()
         const result = expired(await poller.poll(withRead))
@@ -238,13 +240,13 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       }
       const leader = latest?.leader ?? null
       const isSettled =
-        leader === null || (leader.isLeading && leader.successor === null && leaderConnection.disconnect === null)
+        leader === null || (leader.isLeading && leader.successor === null && idleConnections.leaderDisconnect === null)
       const leaderless = !isSettled && latest?.observed.members.some((m) => m.liveness === 'answered') === true
       fastPolls = leaderless ? fastPolls + 1 : 0
       const isFast = leaderless && fastPolls <= maxFastPolls
       const fastMs = Math.min(leaderlessPollMs, settings.statusIntervalMs) - (timing.elapsedMs() - fromMs)
       const waitMs = isFast ? Math.max(20, fastMs) : Math.max(50, untilDueMs('status', fromMs))
-      await leaderConnection.waitForPoll(waitMs, signal)
+      await idleConnections.waitForPoll(waitMs, signal)
     }
   }
 
@@ -470,8 +472,8 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       stopped ??= (async () => {
         abort.abort()
         await loops
+        idleConnections.close()
         await Promise.all([recorder.settle(), ...storing])
-        leaderConnection.close()
         routes.close()
         transport.close?.()
       })()

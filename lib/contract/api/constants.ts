@@ -29,6 +29,10 @@ export const clusterWideMemberId = '0'
 
 /** How long etcdscope itself was stalled. Members were not observed during that time. */
 export const stallMetric = 'etcdscope_standstill_seconds'
+/** Counts how often a polled member went away. Its label `exit` is a `MemberExit`. */
+export const memberExitsMetric = 'etcdscope_member_exits_total'
+/** Whether a member announced a shutdown. It is `unknown` if etcdscope could not have seen an announcement. */
+export type MemberExit = 'announced' | 'unannounced' | 'unknown'
 
 /** The results of the linearizable reads that etcdscope sends through each member. */
 export const readLatencyMetric = 'etcdscope_linearizable_read_seconds'

@@ -3,6 +3,7 @@ import {
   clockOffsetMetric,
   hostMetrics,
   loadMetrics,
+  memberExitsMetric,
   quotaGuessedMetric,
   readFailuresMetric,
   readLatencyMetric,
@@ -27,7 +28,7 @@ const rows: readonly Row[] = [
     'up',
     'ratio',
     'gauge',
-    '1 if the member responds and 0 if it does not. No value while the member was not observed.',
+    '1 if the member responds and 0 if it does not. If it cannot be polled, the connections of its peers decide. No value while that is unknown.',
   ],
   // measured by etcdscope itself
   [
@@ -44,6 +45,12 @@ const rows: readonly Row[] = [
   ],
   [readProbesMetric, '1/s', 'counter', 'Linearizable reads that etcdscope sent through this member.'],
   [readFailuresMetric, '1/s', 'counter', 'Linearizable reads through this member that failed or timed out.'],
+  [
+    memberExitsMetric,
+    '1/s',
+    'counter',
+    'Times that the member closed its connection or stopped responding. The label exit is "announced" for a clean shutdown, "unannounced" or "unknown".',
+  ],
   [scrapeDurationMetric, 'seconds', 'gauge', 'Duration of a scrape of a member that is found through the API server.'],
   [
     clockOffsetMetric,

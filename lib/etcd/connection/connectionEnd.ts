@@ -7,6 +7,8 @@ import { parseEndpoint } from './endpoint'
 /** The end is `announced` if the server sent a graceful GOAWAY, and `failed` if no connection was established. */
 export type ConnectionEnd = 'announced' | 'closed' | 'failed'
 
+const keepAliveMs = 60_000
+
 /**
  * Holds an idle HTTP/2 connection until the server ends it or the signal aborts. The connection carries no request, so
  * it cannot delay etcd's shutdown. A gRPC channel is not used, because grpc-js does not expose why a connection ended.
@@ -22,6 +24,8 @@ export function connectionEnd(url: string, tls: TlsSettings | null, signal: Abor
     }
     const close = () => end('closed')
     signal.addEventListener('abort', close)
+    // A firewall that forgets an idle connection would also drop the announcement.
+    session.once('connect', (_session, socket) => socket.setKeepAlive(true, keepAliveMs))
     session.once('remoteSettings', () => {
       isEstablished = true
     })

@@ -1,6 +1,7 @@
-import { stallMetric } from '../../../contract'
+import { type MemberExit, memberExitsMetric, stallMetric } from '../../../contract'
 import { maxBigInt } from '../../../core/int64'
 import type { SampleInput } from '../../../store'
+import type { ListedMember } from '../memberTransport'
 import type { KnownMember } from '../polling/knownMembers'
 import { sortedLabels } from './scrape'
 
@@ -9,7 +10,7 @@ const promptStatusMs = 30
 /**
  * Returns the samples that come from Status and not from `/metrics`. `up` follows the Prometheus convention. The others
  * have the etcdscope prefix, because the collector measures them. A member that is down has only `up` = 0 and the
- * reason. A member that this poll did not observe has no samples.
+ * reason. A member about which this poll has no evidence has no samples.
  */
 export function statusSamples(members: readonly KnownMember[], isOverloaded = false): SampleInput[] {
   const indexes = members.flatMap((m) =>
@@ -31,7 +32,8 @@ export function statusSamples(members: readonly KnownMember[], isOverloaded = fa
       const error = reason ? [connectError({ reason, ...(member.failsAtOwnAddress && { address: 'advertised' }) })] : []
       return member.name === '' ? [] : [gauge('up', 0), ...error]
     }
-    if (liveness === 'busy') return [gauge('up', 1)]
+    // The peers' report of a lost connection gives a 0, so a series without their good news would count only failures.
+    if (liveness === 'busy' || (liveness === 'unobserved' && member.healthy === true)) return [gauge('up', 1)]
     if (liveness !== 'answered' || status === null) return []
     const samples = [
       gauge('up', 1),
@@ -48,6 +50,12 @@ export function statusSamples(members: readonly KnownMember[], isOverloaded = fa
       samples.push(gauge('etcdscope_status_latency_seconds', latencyMs / 1000))
     return samples
   })
+}
+
+export function exitSample({ id, name }: Pick<ListedMember, 'id' | 'name'>, exit: MemberExit): SampleInput {
+  const labels = sortedLabels({ exit, member: name, member_id: id })
+  // A counter's sample needs a period. A short one keeps the event in the step in which it happened.
+  return { metric: memberExitsMetric, labels, kind: 'counter', value: 1, spanMs: 1_000 }
 }
 
 /** Returns the sample for a collector stall of `durationMs` that has just ended. That interval was not observed. */

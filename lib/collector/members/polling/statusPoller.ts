@@ -7,8 +7,8 @@ import type { LeaderChangeInput, MemberStateInput } from '../../../store'
 import type { Membership } from '../../etcd/membership'
 import type { ListedMember } from '../memberTransport'
 import { ForeignEndpoints } from './foreignEndpoints'
+import type { IdleConnections } from './idleConnections'
 import { type ClusterObservation, headOf, type KnownMember, matchMembers } from './knownMembers'
-import type { LeaderConnection } from './leaderConnection'
 import { LivenessTracker } from './livenessTracker'
 import type { MemberRoute, MemberRoutes } from './memberRoutes'
 import {
@@ -52,7 +52,7 @@ export interface PollerOptions {
   readonly routes: MemberRoutes
   /** Identifies the recorded cluster. Without it, the cluster that responds at the most endpoints is polled. */
   readonly membership?: Membership | undefined
-  readonly leaderConnection?: LeaderConnection
+  readonly idleConnections?: IdleConnections
   readonly vitals: VitalsTracker
   readonly timing: Timing
   /** The response timeout. If null, it is derived from recent latencies. */
@@ -162,7 +162,7 @@ export class StatusPoller {
       atMs,
       members: asShown(shown).map(leaderViewOf),
       readPrompt: read && isPrompt(read, atMs - startedMs),
-      disconnect: this.#options.leaderConnection?.disconnect ?? null,
+      disconnect: this.#options.idleConnections?.leaderDisconnect ?? null,
       revision: headOf(members),
       intervalMs: this.#options.intervalMs?.(),
       unobservedMs: stalledMs - this.#stalledMs,
@@ -170,8 +170,10 @@ export class StatusPoller {
     this.#stalledMs = stalledMs
     const { state, changes, memberStates } = deriveLeader(this.#leader, leaderPoll, pausedAfterMs())
     this.#leader = state
-    const direct = own.filter((a) => !a.shared)
-    this.#options.leaderConnection?.follow(state?.leader ?? null, direct)
+    const wentDown = newlyDown.filter(({ member }) => shown.includes(member))
+    const shared = new Set(results.flatMap((a) => (a.shared ? a.endpoint : [])))
+    this.#options.idleConnections?.follow(state?.leader ?? null, members, shared)
+    for (const { member, sinceMs } of wentDown) this.#options.idleConnections?.noteDown(member, sinceMs)
     const denying = new Set(results.flatMap((a) => (a.refused && a.status !== null ? [a.status.memberId] : [])))
     return {
       observed: {
@@ -184,7 +186,7 @@ export class StatusPoller {
       leader: state,
       read: this.#read,
       stateUpdates: [
-        ...newlyDown.flatMap(({ member, sinceMs }) => (shown.includes(member) ? [downState(member, sinceMs)] : [])),
+        ...wentDown.map(({ member, sinceMs }) => downState(member, sinceMs)),
         { states: memberStates, atMs },
       ],
       changes,
