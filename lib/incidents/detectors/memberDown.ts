@@ -7,6 +7,7 @@ import { networkOutage } from '../silence'
 import { refusing } from '../timeline/blindness'
 import { type Certificate, expiredFor } from '../timeline/certificates'
 import { sustainedMs } from '../timeline/episodes'
+import { severityOfOutage } from '../timeline/maintenance'
 import { sameStartMs } from '../timeline/memberHistory'
 import {
   failedFirst,
@@ -14,7 +15,6 @@ import {
   type MemberOutage,
   outagesOf,
   receivingPeers,
-  severityOfOutage,
   unreachableAfterRestart,
 } from '../timeline/outages'
 import { variesLessThan } from '../timeline/quietLimits'

@@ -4,7 +4,8 @@ import { memberFailure } from '../explainedInputs'
 import { type Detector, logClue, type SharedFault, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
-import { outagesOf, severityOfOutage, unreachableAfterRestart, unservedAfterStart } from '../timeline/outages'
+import { severityOfOutage } from '../timeline/maintenance'
+import { outagesOf, unreachableAfterRestart, unservedAfterStart } from '../timeline/outages'
 
 const sharedStop: SharedFault = {
   fault: 'stopped',
@@ -42,7 +43,7 @@ export const memberStopped: Detector = {
       .filter((outage) => outage.isClean && unreachableAfterRestart(timeline, outage) === undefined)
       .map((outage) => ({ ...outage, toMs: unservedAfterStart(timeline, outage, 'ready')?.fromMs ?? outage.toMs }))
       .map((outage) => {
-        const { member, stopLine, transition } = outage
+        const { member, stopLine, isAnnounced } = outage
         const duration = formatDuration(lengthOf(outage))
         // The stop explains the whole outage only if the member was not started long before it responded again.
         const mayFailToStart =
@@ -68,8 +69,7 @@ export const memberStopped: Detector = {
               lengthOf(outage) > 0 ? `${member} did not respond for ${duration}.` : `${member} restarted.`,
             ),
             logClue(0.4, stopLine),
-            (transition === 'shutdown' || transition === 'stopped') &&
-              stateClue(0.35, `${member} announced its shutdown to its clients.`),
+            isAnnounced && stateClue(0.35, `${member} announced its shutdown to its clients.`),
           ],
         }
       }),

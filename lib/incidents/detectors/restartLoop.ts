@@ -4,14 +4,12 @@ import { memberFailure } from '../explainedInputs'
 import { type Detector, type Finder, logClue, metricClue, stateClue } from '../finding'
 import { withLastSeconds } from '../lastSeconds'
 import { linesIn } from '../timeline/logLines'
+import { maxRestartIntervalMs } from '../timeline/maintenance'
 import { type MemberOutage, outagesOf } from '../timeline/outages'
 import { podExitText } from '../timeline/podExits'
 import { always } from '../timeline/quietLimits'
 import { areTurns, exitOf, illHealthIn, minRestarts } from '../timeline/rollingRestarts'
 import type { Timeline } from '../timeline/timeline'
-
-/** The kubelet waits up to five minutes before it starts a container again. */
-const maxIntervalMs = 6 * 60_000
 
 /** `signs` are sentences about alarms and failed health checks. */
 const describeLoop = (isStopped: boolean, signs: string) => (names: string) => ({
@@ -61,8 +59,8 @@ export const restartLoop: Detector = {
     timeline.members.flatMap((member) => {
       const all = outagesOf(timeline)
       const ended = all.filter((one) => one.member === member && one.end !== 'resumed')
-      const unplanned = chained(ended, maxIntervalMs).flatMap((chain) => withoutPlanned(timeline, chain))
-      return chained(unplanned, maxIntervalMs).flatMap((chain) => {
+      const unplanned = chained(ended, maxRestartIntervalMs).flatMap((chain) => withoutPlanned(timeline, chain))
+      return chained(unplanned, maxRestartIntervalMs).flatMap((chain) => {
         const outages = withoutGeneralOutage(timeline, chain)
         const span = { ...hullOf(outages), members: [member] }
         const restarts = outages.filter(({ end }) => end === 'restarted').length
@@ -109,7 +107,7 @@ export const restartLoop: Detector = {
     }),
 }
 
-/** Without a log, the crash of a follower looks like its turn in a rolling restart. That is listed, but pages nobody. */
+/** If nothing shows how it ended, a crash looks like a turn in a rolling restart. That is listed, but pages nobody. */
 export const unverifiedTurns: Finder = {
   kind: 'member-down',
   quietWhen: {},
@@ -117,7 +115,7 @@ export const unverifiedTurns: Finder = {
   detect(timeline) {
     const all = outagesOf(timeline)
     const restarts = all.filter(({ end }) => end === 'restarted')
-    return chained(restarts, maxIntervalMs).flatMap((chain) => {
+    return chained(restarts, maxRestartIntervalMs).flatMap((chain) => {
       const unknown = chain.filter(({ isClean }) => !isClean)
       const members = [...new Set(unknown.map(({ member }) => member))].sort()
       const turns = members.map((name) => chain.filter(({ member }) => member === name))

@@ -1,8 +1,9 @@
 import { causeKinds } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatMetric } from '../../format/units'
 import { type Detector, metricClue } from '../finding'
 import { episodesOf, severityOfLoad, sustainedMs } from '../timeline/episodes'
-import type { IsQuiet } from '../timeline/quietLimits'
+import { always, type IsQuiet } from '../timeline/quietLimits'
 import { stepMs } from '../timeline/sampleGrid'
 import { baselineMs, highest, middle, type Timeline } from '../timeline/timeline'
 
@@ -42,6 +43,16 @@ export function trafficDropsOf(timeline: Timeline) {
   })
 }
 
+/** Whether etcd served consistent reads of etcdscope for most of a period. Reads that fail are a symptom of their own. */
+function keptServing(timeline: Timeline, span: TimeSpan): boolean {
+  const count = (signal: 'readProbes' | 'readFailures') =>
+    timeline.members.map((member) => timeline.total(signal, member, span))
+  const [probes, failures] = [count('readProbes'), count('readFailures')]
+  if (probes.some((sent) => sent > 0)) return probes.some((sent, index) => sent > 2 * (failures[index] ?? 0))
+  // Through an API server or a load balancer no member is probed, but the recording is live only while it can read.
+  return timeline.mean('ownReads', '', span) > 0.5
+}
+
 const staysAboveATenth =
   (floor: number): IsQuiet =>
   ({ min, max }) =>
@@ -56,7 +67,10 @@ export const trafficDrop: Detector = {
   slowsClients: 'indirectly',
   electionCause: null,
   explains: [],
-  quietWhen: { ...Object.fromEntries(traffic.map(({ signal, floor }) => [signal, staysAboveATenth(floor)])) },
+  quietWhen: {
+    ...Object.fromEntries(traffic.map(({ signal, floor }) => [signal, staysAboveATenth(floor)])),
+    ownReads: always,
+  },
   isChronic: true,
   isClusterWide: true,
   effectOf: causeKinds.filter((kind) => kind !== 'traffic-drop' && kind !== 'clock-drift' && kind !== 'lease-expiry'),
@@ -64,12 +78,15 @@ export const trafficDrop: Detector = {
     trafficDropsOf(timeline).map(({ signal, hasStopped, text, ...episode }) => {
       const isSlow = timeline.members.some((member) => timeline.mean('readLatency', member, episode) >= 0.2)
       const title = `Client traffic has ${hasStopped ? 'stopped' : 'dropped'}`
+      const isServing = keptServing(timeline, episode)
       return {
         ...episode,
-        opens: severityOfLoad(episode, hasStopped),
+        opens: severityOfLoad(episode, hasStopped && !isServing),
         title,
-        suspectedTitle: `${title}: clients possibly cannot connect`,
-        summary: `${text} The clients may be unable to connect.`,
+        suspectedTitle: `${title}: clients possibly ${isServing ? 'were stopped or ' : ''}cannot connect`,
+        summary: isServing
+          ? `${text} etcd kept serving the reads of etcdscope. The clients may have been stopped, or be unable to connect.`
+          : `${text} The clients may be unable to connect.`,
         nextStep:
           'Check that the clients are running. Then check their certificates, their credentials and their route to etcd.',
         clues: [

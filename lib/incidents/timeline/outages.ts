@@ -1,3 +1,4 @@
+import type { MemberExit } from '../../contract'
 import {
   chained,
   contains,
@@ -31,7 +32,11 @@ export interface MemberOutage extends Outage {
   readonly stopLine: TimelineLogLine | undefined
   /** The exit that its Pod reported for the start of this outage. */
   readonly podExit: PodExit | undefined
+  /** True if the member told its clients that it was shutting down. */
+  readonly isAnnounced: boolean
   readonly isClean: boolean
+  /** True if its source could not have shown a clean stop. */
+  readonly isExitHidden: boolean
 }
 
 export function outagesOf(timeline: Timeline): MemberOutage[] {
@@ -57,11 +62,37 @@ export function outagesOf(timeline: Timeline): MemberOutage[] {
             one.member === member && outage.end !== 'resumed' && contains({ ...onset, fromMs: exitFromMs }, one.atMs),
         )
         .sort((a, b) => a.atMs - b.atMs)
-      const hasStopped = stopLine !== undefined || transition === 'shutdown' || transition === 'stopped'
+      const exit = polledExitIn(timeline, member, onset)
+      const isAnnounced = exit === 'announced' || transition === 'shutdown' || transition === 'stopped'
+      const hasStopped = stopLine !== undefined || isAnnounced
       const isClean = podExit ? isCleanExit(podExit) || (hasStopped && !podExit.isOutOfMemory) : hasStopped
-      return { ...outage, member, members: onset.members, transition, stopLine, podExit, isClean }
+      // Without polls and scrapes, the outage is known from the log, which would have the stop too.
+      const isScraped = !isPolled(timeline, member) && timeline.hasMetrics(onset)
+      const isExitHidden = exit === 'unknown' || (exit === undefined && isScraped)
+      return {
+        ...outage,
+        member,
+        members: onset.members,
+        transition,
+        stopLine,
+        podExit,
+        isAnnounced,
+        isClean,
+        isExitHidden,
+      }
     }),
   )
+}
+
+/** Returns the last exit that polls saw. One that is `unknown` can come from a collector that has only just started. */
+function polledExitIn(timeline: Timeline, member: string, onset: TimeSpan): MemberExit | undefined {
+  // The grid moves a sample into the step before its time.
+  const [first, last] = [timeline.stepAt(onset.fromMs) - 1, timeline.stepAt(onset.toMs)]
+  const steps = Array.from({ length: last + 1 - first }, (_, index) => first + index)
+  const seen = steps.flatMap((step) =>
+    (['unknown', 'announced', 'unannounced'] as const).filter((exit) => timeline.at('exits', member, step, exit) > 0),
+  )
+  return seen.findLast((exit) => exit !== 'unknown') ?? seen[0]
 }
 
 /** A new member under the old name is not a restart. */
@@ -116,34 +147,7 @@ export function unstartedAt(timeline: Timeline, atMs: number): string[] {
 }
 
 /** Outages are listed only from this length on, because a quick restart is routine. */
-const listedAfterMs = 20_000
-const notifiedAfterMs = 40_000
-/** A clean stop or a rolling restart becomes a warning only after this time, which allows for a reboot. */
-const maintenanceMs = 2 * 60_000
-/** In a rolling restart, a member stops within this time after the previous one is back. */
-const nextTurnMs = 5 * 60_000
-
-/** Whether an outage is too long for a restart. One that follows such an outage is no turn in a rolling restart. */
-function isOverdue(timeline: Timeline, outage: MemberOutage, all?: readonly MemberOutage[]): boolean {
-  if (lengthOf(outage) >= maintenanceMs) return true
-  if (lengthOf(outage) < notifiedAfterMs || outage.isClean) return false
-  const outages = all ?? outagesOf(timeline)
-  // An outage that overlapped the other one is no part of a rolling restart.
-  const before = { fromMs: outage.fromMs - nextTurnMs, toMs: outage.fromMs + timeline.intervalMs }
-  const previous = outages
-    .filter(({ member, end, toMs }) => member !== outage.member && end === 'restarted' && contains(before, toMs))
-    .filter(({ toMs }) => toMs < outage.toMs)
-    .sort((a, b) => a.toMs - b.toMs)
-    .at(-1)
-  return previous === undefined || isOverdue(timeline, previous, outages)
-}
-
-export function severityOfOutage(timeline: Timeline, outage: MemberOutage) {
-  // The allowance is for the time until etcd runs again, and not for a process that runs and serves nobody.
-  const running = [unservedAfterStart(timeline, outage), replicatingIn(timeline, outage)]
-  if (isOverdue(timeline, outage) || running.some((one) => one && lengthOf(one) >= notifiedAfterMs)) return 'warning'
-  return lengthOf(outage) >= listedAfterMs ? 'info' : null
-}
+export const listedAfterMs = 20_000
 
 /** Returns the rest of an outage after the member logged one of these lines, up to its next stop. */
 export function unservedAfterStart(

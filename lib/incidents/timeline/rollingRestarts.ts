@@ -53,8 +53,8 @@ export function illHealthIn(timeline: Timeline, span: TimeSpan) {
 }
 
 /**
- * Whether the restarts of one member are its turns in rolling restarts. `all` has the outages of every member. Without
- * logs, only a leader is seen to stop cleanly, so one clean stop is enough unless another exit was abrupt.
+ * Whether the restarts of one member are its turns in rolling restarts. `all` has the outages of every member. Some
+ * sources show only how a leader stops, so one clean stop is enough unless another exit was abrupt.
  */
 export function areTurns(timeline: Timeline, own: readonly MemberOutage[], all: readonly MemberOutage[]): boolean {
   const span = hullOf(own)

@@ -1,6 +1,7 @@
 import {
   clockOffsetMetric,
   hostMetrics,
+  memberExitsMetric,
   readFailuresMetric,
   readLatencyMetric,
   readProbesMetric,
@@ -66,6 +67,7 @@ export const signals = {
   ownStall: signal(stallMetric, 'Stall of etcdscope', 'seconds'),
   ownOverload: signal('etcdscope_collector_overloaded', 'Overload of etcdscope', 'ratio'),
   ownLag: signal('etcdscope_recording_lag_seconds', 'Recording lag of etcdscope', 'seconds'),
+  ownReads: signal('etcdscope_source_reachable', 'Recording of etcdscope can read', 'ratio'),
   storageFailure: signal(storageFailureMetric, "Failure of the API server's storage", 'seconds', { as: 'last' }),
   failedCalls: signal(calls, 'Failed client requests', '1/s', {
     where: (labels) =>
@@ -82,6 +84,7 @@ export const signals = {
     where: ({ address }) => address === 'advertised',
     partOf: ({ reason }) => reason,
   }),
+  exits: signal(memberExitsMetric, 'Exits', '1/s', { partOf: ({ exit }) => exit }),
   foreignEndpoint: signal('etcdscope_foreign_endpoint', 'Endpoint of another cluster', 'count', {
     partOf: ({ endpoint }) => endpoint,
   }),

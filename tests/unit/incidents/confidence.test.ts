@@ -88,10 +88,10 @@ describe('on recordings of real etcd', () => {
     expect(withLogs.causes[0]).toMatchObject({ prefix: '/app/pods/', client: '127.0.0.1', confidence: 'possible' })
   })
 
-  it('stopped traffic is a warning, and is critical if the log shows rejected certificates', async () => {
+  it('stopped traffic is only listed while etcd serves reads, and is critical if the log shows rejected certificates', async () => {
     const { withoutLogs, withLogs } = await replay('expired-client-certificate')
     expect(withoutLogs).toMatchObject({
-      severity: 'warning',
+      severity: 'info',
       causes: [{ kind: 'traffic-drop', confidence: 'possible' }],
     })
     expect(withLogs).toMatchObject({ severity: 'critical', impact: { level: 'unavailable' } })

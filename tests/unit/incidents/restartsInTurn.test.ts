@@ -92,6 +92,12 @@ async function store(restarts: Restart[], options: Options = {}) {
     return { atMs: at(seconds), samples }
   })
   await db.writer.importSamples(cluster, scrapes)
+  // As on etcd 3.4 without TLS, only the handover of a leader shows how a member stopped.
+  for (const { member, from } of isPolled ? restarts : []) {
+    const labels = { exit: 'unknown', member, member_id: `id-${member}` }
+    const exit = { metric: 'etcdscope_member_exits_total', labels, kind: 'counter', value: 1, spanMs: 1_000 }
+    await db.writer.importSamples(cluster, [{ atMs: at(from), samples: [exit] }])
+  }
   for (const [index, { from, name }] of isPolled ? [...leaders.entries()].slice(1) : []) {
     const fromName = leaders[index - 1].name
     const names = { fromName, fromMemberId: `id-${fromName}`, toName: name, toMemberId: `id-${name}` }
