@@ -16,7 +16,7 @@ import { freePorts } from '../support/network/freePorts'
 import { startHaproxy } from '../support/network/haproxy'
 import { startProduct } from '../support/product/product'
 import { startPrometheusProgram } from '../support/prometheus/prometheusPrograms'
-import { until } from '../support/until'
+import { until, untilValue } from '../support/until'
 import { temporaryFolder } from '../unit/store/testDatabase'
 
 /** Follows maintenance and crashes on real etcd to the webhook, with default timings. The pauses are those of the faults. */
@@ -32,10 +32,12 @@ async function watch(clusters: readonly { name: string }[], rules: readonly obje
   onTestFinished(product.dispose)
   const get = async (route: string) => (await fetch(`${product.address}/api/v1/clusters${route}`)).json()
   const healthy = () =>
-    until('healthy clusters', async () => {
-      const { items } = await get('')
-      return items.filter(({ quorum }) => quorum?.healthy === 3).length === clusters.length
-    })
+    untilValue(
+      'healthy clusters',
+      () => Promise.all(clusters.map(({ name }) => get(`/${name}`))),
+      // Prometheus supplies the members' history, but not their present health.
+      (all) => all.every(({ quorum, prometheus }) => (prometheus?.members.length ?? quorum?.healthy) === 3),
+    )
   await healthy()
   const alerts = () => receiver.requests.flatMap(({ body }) => JSON.parse(body).alerts)
   const sent = (cluster: string, status: string) =>

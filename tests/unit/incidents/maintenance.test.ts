@@ -148,6 +148,10 @@ it.each<[Source, string[]]>([
   ).toEqual(members)
 })
 
+it('a member gets its allowance although only one other has ever responded through the load balancer', async () => {
+  expect(paged(await absences('unknown', [['m1', 30, 999]], 100, ['m0', 'm1']))).toEqual([])
+})
+
 describe('writers that stop', () => {
   const stopped =
     (hasProbes: boolean): Model =>
