@@ -44,13 +44,8 @@ function mayBeReboot(timeline: Timeline, outage: MemberOutage, all: readonly Mem
   const before = { fromMs: outage.fromMs - maxRestartIntervalMs, toMs: outage.fromMs }
   const isRecentFailure = (other: MemberOutage) =>
     !other.isClean && !other.isExitHidden && lengthOf(other) >= notifiedAfterMs && overlaps(other, before)
-  return !all.some(isConcurrent) && !all.some(isRecentFailure) && !hasLostQuorum(timeline, outage.toMs - 1)
+  return !all.some(isConcurrent) && !all.some(isRecentFailure) && !lacksQuorum(timeline, outage.toMs - 1)
 }
-
-/** Behind a load balancer, a timeline can lack the members that never responded, so a known leader outweighs the count. */
-const hasLostQuorum = (timeline: Timeline, atMs: number) =>
-  lacksQuorum(timeline, atMs) &&
-  !timeline.members.some((member) => ['leader', 'follower'].includes(timeline.stateAt(member, atMs) ?? ''))
 
 /** The outages of a member share one allowance, until it has run for a while or all others have had their turn. */
 function usedMs(timeline: Timeline, outage: MemberOutage, all: readonly MemberOutage[]): number {

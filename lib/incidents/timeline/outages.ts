@@ -225,7 +225,15 @@ export function leaderlessSpans(timeline: Timeline, member: string): TimeSpan[] 
 export function quorumLossAt(timeline: Timeline, atMs: number) {
   const states = votersAt(timeline, atMs).map((member) => timeline.stateAt(member, atMs))
   const hasFailure = states.some((state) => state === 'down' || state === 'no-leader')
-  return hasFailure ? quorumLoss([...states, ...unstartedAt(timeline, atMs).map(() => 'down' as const)]) : null
+  if (!hasFailure) return null
+  const unstarted = unstartedAt(timeline, atMs)
+  // A voter that cannot be polled is in the member list, but has no state until it fails.
+  const recent = { fromMs: atMs - timeline.scrapeMs - stepMs, toMs: atMs + 1 }
+  const unobserved = timeline
+    .namesOf('voting', 'member')
+    .filter((name) => !timeline.members.includes(name) && !timeline.namesOf('unstarted', 'member').includes(name))
+    .filter((name) => timeline.peak('voting', name, recent) > 0)
+  return quorumLoss([...states, ...unstarted.map(() => 'down' as const), ...unobserved.map(() => undefined)])
 }
 
 export const lacksQuorum = (timeline: Timeline, atMs: number) => quorumLossAt(timeline, atMs) !== null

@@ -148,8 +148,18 @@ it.each<[Source, string[]]>([
   ).toEqual(members)
 })
 
-it('a member gets its allowance although only one other has ever responded through the load balancer', async () => {
-  expect(paged(await absences('unknown', [['m1', 30, 999]], 100, ['m0', 'm1']))).toEqual([])
+it('a voter that has never responded through the load balancer still counts for the quorum', async () => {
+  const model: Model = (signal, member, seconds) =>
+    signal === 'voting' || member === 'm2' || (member === 'm1' && seconds < 30) ? undefined : null
+  const lanes = {
+    m0: [],
+    m1: [
+      [0, 'follower'],
+      [30, 'down'],
+    ],
+  }
+  const incidents = await incidentsOf(await db.addModel(model, { to: 55, lanes }), 55)
+  expect(incidents).toMatchObject([{ severity: 'info', causes: [{ kind: 'member-down' }] }])
 })
 
 describe('writers that stop', () => {
