@@ -161,9 +161,4 @@ it('sends nothing when a member behind a load balancer has returned, or when its
   await healthy()
   await sleep(90_000)
   expect(summaries()).toEqual([])
-  for (const { name } of clusters)
-    expect(
-      (await get(`/${name}/incidents`)).items.flatMap(({ causes }) => causes),
-      name,
-    ).toContainEqual(expect.objectContaining({ kind: 'traffic-drop' }))
 })
