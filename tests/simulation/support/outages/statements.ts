@@ -14,12 +14,10 @@ export const notice = 20
 export const retryDelay = 60
 export const endedWithin = detection + 300 + 60
 
-/** A member that fails within five minutes after another has restarted may be part of a rolling restart. */
-export function namedWithin({ faults }: Schedule, { member, from, kind }: Fault): number {
-  const followsRestart = faults.some(
-    (one) => ['crash', 'stop'].includes(one.kind) && one.member !== member && one.to <= from && from - one.to < 330,
-  )
-  return detection + 75 + (followsRestart || kind === 'stop' ? 60 : 0)
+/** A member has two minutes for a reboot if it stopped cleanly, or if etcdscope was not there to see how it went. */
+export function namedWithin({ restarts }: Schedule, { from, kind }: Fault): number {
+  const isUnseen = restarts.some((one) => one.from <= from && from <= one.to + sight)
+  return detection + 75 + (isUnseen || kind === 'stop' ? 30 : 0)
 }
 
 /** The period in which a statement that is sent at this time must have been true. etcdscope sees nothing while it is stopped. */
