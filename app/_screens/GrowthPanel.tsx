@@ -18,7 +18,7 @@ interface GrowthPanelProps {
   readonly className?: string
 }
 
-/** Shows the size of the live keys of each resource, and how much it grew in the time range. */
+/** Shows the size of the live keys of each resource, and what it added to the database in the time range. */
 export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }: GrowthPanelProps) {
   const { params, span, nowMs } = useRange()
   const shared = useSharedSearch()
@@ -26,24 +26,24 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
   const to = Number(params.to) >= nowMs ? 'now' : toTimeParam(params.to)
   const query = useApi('growth', { cluster, by: 'resource', limit: rows, from: toTimeParam(params.from), to })
   const { data } = query
-  const maxGrowth = Math.max(1, ...(data?.items ?? []).map(({ grownBytes }) => Math.abs(grownBytes)))
+  const maxGrowth = Math.max(1, ...(data?.items ?? []).map(({ addedBytes }) => Math.abs(addedBytes)))
   return (
     <Panel
       title={named ? `Database growth of ${cluster}` : 'Database growth'}
       note={
         data?.from.at == null || Date.parse(data.from.at) <= span.fromMs ? (
-          'live values, in this range'
+          'in this range'
         ) : (
           <>
-            live values, since <Time value={data.from.at} as="moment" />
+            since <Time value={data.from.at} as="moment" />
           </>
         )
       }
       foot={
         data && (
           <span>
-            Only the {to === 'now' ? 'present value of each key' : 'value of each key at the end of the range'} counts.
-            The database also holds overwritten values until etcd compacts them.
+            Size is that of the {to === 'now' ? 'present values' : 'values at the end of the range'}. Growth includes
+            overwritten and deleted values. After a compaction, their share is estimated from the size of the file.
             {data.items.some(({ since, isUnknown }) => since ?? isUnknown) &&
               ' Unknown: retention removed the versions of that time.'}
             {data.total > data.items.length &&
@@ -75,7 +75,7 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
             </tr>
           </thead>
           <tbody>
-            {data?.items.map(({ label, keys, bytes, grownBytes, since, isUnknown }) => (
+            {data?.items.map(({ label, keys, bytes, grownBytes, overwrittenBytes, addedBytes, since, isUnknown }) => (
               <tr key={label}>
                 <td title={label}>
                   <a className="link" href={screenHref(cluster, 'history', { resource: label, noise: '1' }, shared)}>
@@ -91,6 +91,9 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
                 {since || isUnknown ? (
                   <td className="num dim wraps">
                     unknown
+                    {overwrittenBytes > 0 && (
+                      <small className="whitespace-nowrap">{formatBytes(overwrittenBytes)} overwritten</small>
+                    )}
                     {since && (
                       <small className="whitespace-nowrap">
                         {formatGrowth(grownBytes)} since <Time value={since.at} as="moment" />
@@ -98,9 +101,14 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
                     )}
                   </td>
                 ) : (
-                  <td className="num growth-by">
-                    <ShareBar share={Math.max(0, grownBytes) / maxGrowth} />
-                    <span title={exactBytes(grownBytes)}>{formatGrowth(grownBytes)}</span>
+                  <td className="num wraps">
+                    <div className="growth-by">
+                      <ShareBar share={Math.max(0, addedBytes) / maxGrowth} />
+                      <span title={exactBytes(addedBytes)}>{formatGrowth(addedBytes)}</span>
+                    </div>
+                    {overwrittenBytes > 0 && (
+                      <small className="dim whitespace-nowrap">{formatBytes(overwrittenBytes)} overwritten</small>
+                    )}
                   </td>
                 )}
               </tr>

@@ -132,7 +132,13 @@ export const growthResponse = z.object({
         bytes: z.number().describe('Total size of the values that exist at the end of the range.'),
         keysBefore: z.number().int(),
         bytesBefore: z.number(),
-        grownBytes: z.number().describe('Negative if the size decreased.'),
+        grownBytes: z.number().describe('The growth of the live values. Negative if their size decreased.'),
+        overwrittenBytes: z
+          .number()
+          .describe(
+            'The space that overwritten and deleted values took. Once etcd has compacted writes of the range, it is their estimated share in the growth of the file.',
+          ),
+        addedBytes: z.number().describe('The sum of `grownBytes` and `overwrittenBytes`.'),
         since: growthPoint
           .optional()
           .describe(
@@ -146,6 +152,6 @@ export const growthResponse = z.object({
           ),
       }),
     )
-    .describe('Largest growth first. Items with `isUnknown` are last.'),
+    .describe('Largest `addedBytes` first. Items with `isUnknown` are last.'),
   total: z.number().int().describe('Total number of labels.'),
 })

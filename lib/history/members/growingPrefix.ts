@@ -2,7 +2,7 @@ import { AppError } from '../../core/errors'
 import { textOfBytes } from '../../core/text/keyBytes'
 import { prefixOfKey } from '../../core/text/prefixOfKey'
 import type { ClusterRow, StoreReader } from '../../store/store'
-import { snapshotOf } from '../common/recordedSnapshot'
+import { overwrittenSpace } from './spaceGrowth'
 
 interface Period {
   readonly fromMs: number
@@ -11,11 +11,7 @@ interface Period {
   readonly minBytes: number
 }
 
-/**
- * Returns the prefix that added the most to the database in a period, or null if none explains the growth.
- * Prefixes are ranked by the growth of their live keys, because compaction frees overwritten values. If that explains
- * too little, or no write of the period has been compacted, they are ranked by all bytes written.
- */
+/** Returns the prefix that added the most to the database in a period, or null if none explains the growth. */
 export async function growingPrefix(reader: StoreReader, row: ClusterRow, period: Period): Promise<string | null> {
   try {
     const resource = await growingResource(reader, row, period)
@@ -38,14 +34,11 @@ async function growingResource(reader: StoreReader, row: ClusterRow, { fromMs, n
   if (current === undefined) return null
   const { epoch, firstRevision, storedRevision: to } = current
   const from = (await reader.revisionAt(row, epoch, fromMs)) ?? firstRevision ?? to
-  const compacted = snapshotOf(row, nowMs)?.document.compactRevision ?? null
-  if (compacted === null || BigInt(compacted) > from) {
-    const [live] = (await reader.growth(row, { by: 'resource', epoch, from, to }))
-      .filter(({ isPruned }) => !isPruned)
-      .map(({ label, bytes, bytesBefore }) => ({ label, bytes: bytes - bytesBefore }))
-      .sort((a, b) => b.bytes - a.bytes)
-    if (live !== undefined && live.bytes >= minBytes) return live.label || null
-  }
-  const [written] = await reader.topWriters(row, { by: 'resource', fromMs, toMs: nowMs, limit: 1 })
-  return written !== undefined && written.bytes >= minBytes ? written.label || null : null
+  const live = (await reader.growth(row, { by: 'resource', epoch, from, to }))
+    .filter(({ isPruned }) => !isPruned)
+    .map(({ label, bytes, bytesBefore }) => ({ label, grownBytes: bytes - bytesBefore }))
+  const added = await overwrittenSpace(reader, row, { by: 'resource', epoch, from, fromMs, toMs: nowMs, nowMs }, live)
+  for (const { label, grownBytes } of live) added.set(label, grownBytes + (added.get(label) ?? 0))
+  const [label, bytes] = [...added].sort(([, a], [, b]) => b - a)[0] ?? ['', 0]
+  return bytes >= minBytes ? label || null : null
 }

@@ -5,10 +5,10 @@ import { dayMs, hourMs } from '../../core/time/lengths'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { cacheFor } from '../common/readerCache'
 import { growingPrefix } from './growingPrefix'
+import { sizeMetric } from './spaceGrowth'
 
 /** Forecasts when the database reaches its quota with a linear fit of recent sizes. Pages and rules both use it. */
 
-const sizeMetric = 'etcd_mvcc_db_total_size_in_bytes'
 export const inUseMetric = 'etcd_mvcc_db_total_size_in_use_in_bytes'
 /** This spans several compactions of Kubernetes, so it has the peak of the space in use. */
 export const freeWindowMs = 15 * 60_000

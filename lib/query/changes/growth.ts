@@ -4,18 +4,20 @@ import { stateCoverage } from '../../history/common/coverage'
 import { snapshotOf } from '../../history/common/recordedSnapshot'
 import { resolveCoveredPoint } from '../../history/common/resolvePoint'
 import { clusterOf, type Scope } from '../../history/common/scope'
+import { overwrittenSpace } from '../../history/members/spaceGrowth'
 import type { ClusterRow, RevisionAt, StoreReader } from '../../store/store'
 import { readsState } from '../caveats/reads'
 import { labelsWithLostChanges } from './labelsWithLostChanges'
 
 type Item = AnswerOf<'growth'>['items'][number]
+type LiveItem = Omit<Item, 'overwrittenBytes' | 'addedBytes'>
 type Row = Awaited<ReturnType<StoreReader['growth']>>[number]
 
 const noSizes = { keys: 0, bytes: 0, keysBefore: 0, bytesBefore: 0, grownBytes: 0 }
 
 /**
- * Compares the size of all existing keys at the start and end of a range. Keys that are only overwritten do not count
- * as growth. If the history starts within the range, the comparison starts there. A label whose earlier state was
+ * Compares the size of all existing keys at the start and end of a range, and adds the space that overwritten values
+ * have taken. If the history starts within the range, the comparison starts there. A label whose earlier state was
  * pruned is compared from the horizon on, where the state is exact again.
  */
 export async function growth(scope: Scope, input: InputOf<'growth'>): Promise<AnswerOf<'growth'>> {
@@ -38,19 +40,29 @@ export async function growth(scope: Scope, input: InputOf<'growth'>): Promise<An
   const hasLostChanges =
     horizon && (await labelsWithLostChanges(scope, cluster, by, { fromMs: range.fromMs, toMs: horizon.atMs }))
   const isExact = ({ label, isPruned }: Row) => !isPruned && !hasLostChanges?.(label)
-  const items = rows.filter(isExact).map(itemOf)
+  const live = rows.filter(isExact).map(itemOf)
   const inexact = new Set(rows.filter((row) => !isExact(row)).map(({ label }) => label))
   if (horizon && inexact.size > 0 && horizon.revision <= to.revision && horizon.atMs <= range.toMs) {
     const since = pointOf(horizon, horizon.atMs)
     const later = new Map((await rowsFrom(horizon.revision)).map((row) => [row.label, itemOf(row)]))
-    for (const label of inexact) items.push({ label, ...noSizes, ...later.get(label), since })
-  } else for (const label of inexact) items.push({ label, ...noSizes, isUnknown: true })
+    for (const label of inexact) live.push({ label, ...noSizes, ...later.get(label), since })
+  } else for (const label of inexact) live.push({ label, ...noSizes, isUnknown: true })
 
-  items.sort(byGrowth)
+  const period = { ...range, by, epoch: to.epoch, from: from.revision, nowMs: scope.nowMs }
+  const overwritten = await overwrittenSpace(scope.reader, cluster, period, live)
+  // Keys that were created and deleted within the range exist at neither end.
+  const listed = new Set(live.map(({ label }) => label))
+  for (const [label, bytes] of overwritten) if (bytes > 0 && !listed.has(label)) live.push({ label, ...noSizes })
+  const items = live
+    .map((one): Item => {
+      const overwrittenBytes = one.isUnknown ? 0 : (overwritten.get(one.label) ?? 0)
+      return { ...one, overwrittenBytes, addedBytes: one.grownBytes + overwrittenBytes }
+    })
+    .sort(byGrowth)
   return { from: pointOf(from, fromMs), to: pointOf(to, toMs), items: items.slice(0, input.limit), total: items.length }
 }
 
-const itemOf = ({ isPruned, ...sizes }: Row): Item => ({ ...sizes, grownBytes: sizes.bytes - sizes.bytesBefore })
+const itemOf = ({ isPruned, ...sizes }: Row): LiveItem => ({ ...sizes, grownBytes: sizes.bytes - sizes.bytesBefore })
 
 const pointOf = ({ epoch, revision }: RevisionAt, atMs: number | null) => ({
   epoch,
@@ -60,7 +72,7 @@ const pointOf = ({ epoch, revision }: RevisionAt, atMs: number | null) => ({
 
 const byGrowth = (a: Item, b: Item) =>
   Number(a.isUnknown ?? false) - Number(b.isUnknown ?? false) ||
-  b.grownBytes - a.grownBytes ||
+  b.addedBytes - a.addedBytes ||
   b.bytes - a.bytes ||
   (a.label < b.label ? -1 : 1)
 

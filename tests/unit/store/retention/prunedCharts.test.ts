@@ -54,7 +54,16 @@ describe('growth', () => {
       configmaps: before.configmaps,
       leases: { ...before.leases, since },
       // The old Event left no row, so only the totals show that something is missing.
-      events: { keys: 1, bytes: 300, keysBefore: 0, bytesBefore: 0, grownBytes: 300, since },
+      events: {
+        keys: 1,
+        bytes: 300,
+        keysBefore: 0,
+        bytesBefore: 0,
+        grownBytes: 300,
+        overwrittenBytes: 0,
+        addedBytes: 300,
+        since,
+      },
     })
     expect(byLabel(await ask('growth', { by: 'namespace' })).shop).toMatchObject({ grownBytes: 300, since })
   })
