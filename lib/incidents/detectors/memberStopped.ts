@@ -41,10 +41,11 @@ export const memberStopped: Detector = {
     outagesOf(timeline)
       // If the member runs again but still does not respond, the outage has another cause.
       .filter((outage) => outage.isClean && unreachableAfterRestart(timeline, outage) === undefined)
-      .map((outage) => ({ ...outage, toMs: unservedAfterStart(timeline, outage, 'ready')?.fromMs ?? outage.toMs }))
-      .map((outage) => {
+      .map((whole) => {
+        const outage = { ...whole, toMs: unservedAfterStart(timeline, whole, 'ready')?.fromMs ?? whole.toMs }
         const { member, stopLine, isAnnounced } = outage
-        const duration = formatDuration(lengthOf(outage))
+        // The stop ends when the member is ready, but the text has the silence that the incident's symptom states.
+        const duration = formatDuration(lengthOf(whole))
         // The stop explains the whole outage only if the member was not started long before it responded again.
         const mayFailToStart =
           lengthOf(outage) >= sustainedMs &&
