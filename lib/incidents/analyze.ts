@@ -15,6 +15,7 @@ import { type Fact, factsOf } from './facts/factsOf'
 import { type DetectorFinding, findingOf, type Suspicion } from './finding'
 import { type Symptom, symptomsOf } from './symptoms'
 import { datedChangesOf } from './timeline/datedChanges'
+import { linesIn } from './timeline/logLines'
 import { outagesOf } from './timeline/outages'
 import type { Timeline } from './timeline/timeline'
 
@@ -88,7 +89,9 @@ function pausesOf(timeline: Timeline): TimeSpan[] {
 
 /** A fault can cost a member its leadership before the first scrape that shows the fault. */
 const hasLed = (timeline: Timeline, member: string, span: TimeSpan) =>
-  timeline.historyOf(member)?.states.some((one) => one.state === 'leader' && overlaps(one, span, 10_000)) ?? false
+  timeline.historyOf(member)?.states.some((one) => one.state === 'leader' && overlaps(one, span, 10_000)) ||
+  // A log without an election shows its leader only by these lines.
+  linesIn(timeline, { ...span, members: [member] }, 'late-heartbeat').length > 0
 
 function operationsOf(timeline: Timeline): TimedOperation[] {
   const operation = (

@@ -7,7 +7,7 @@ import { readLogSurges } from './evidence/logSurges'
 import { calmMs, isCalm } from './isCalm'
 import { fillQuietSeries, readRollups } from './screening'
 import { sustainedMs } from './timeline/episodes'
-import { linesPerGroup } from './timeline/logLines'
+import { linesPerGroup, linesWithoutMetrics } from './timeline/logLines'
 import { SampleGrid } from './timeline/sampleGrid'
 import { baselineMs, readTimeline } from './timeline/timeline'
 
@@ -109,14 +109,14 @@ async function analyzeChunks({ reader, nowMs }: AnalysisScope, cluster: ClusterR
   const tracker = new DeletionTracker(reader, cluster, withContext(span))
   await tracker.read()
   const deletions = await tracker.deletions(nowMs)
-  const analyzeOn = async (grid: SampleGrid, some: TimeSpan) => {
-    const timeline = await readTimeline(reader, cluster, grid, nowMs)
+  const analyzeOn = async (grid: SampleGrid, some: TimeSpan, maxLines?: number) => {
+    const timeline = await readTimeline(reader, cluster, grid, nowMs, maxLines)
     const logSurges = await readLogSurges(reader, cluster, timeline.span)
     const analysis = analyze(timeline, { logSurges, deletions })
     // A timeline has only the newest lines of a busy log. That hides incidents if the log is the only evidence.
-    const isCut = timeline.logLines.length >= linesPerGroup && lengthOf(some) > chunkMs && !timeline.hasMetrics(some)
+    const isCut = maxLines === undefined && timeline.logLines.length >= linesPerGroup && !timeline.hasMetrics(some)
     for (const chunk of chunksOf(some)) {
-      if (isCut) await analyzeOn(new SampleGrid(withContext(chunk)), chunk)
+      if (isCut) await analyzeOn(new SampleGrid(withContext(chunk)), chunk, linesWithoutMetrics)
       else parts.set(chunk.fromMs, partOf(analysis, chunk))
     }
     await new Promise(setImmediate)

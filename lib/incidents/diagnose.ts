@@ -2,7 +2,7 @@ import type { CauseKind, Incident, IncidentCause } from '../contract'
 import { isPresumed } from '../contract/clusters/leaderTransition'
 import { listText } from '../core/text/listText'
 import { timeOf } from '../core/time/instant'
-import { contains, hullOf, lengthOf, overlaps, widened } from '../core/time/timeSpan'
+import { contains, hullOf, widened } from '../core/time/timeSpan'
 import { withClusterVariables } from '../format/clusterCommands'
 import { withVariableHint } from '../format/commandVariables'
 import type { ClusterRef, StoreReader } from '../store/store'
@@ -14,11 +14,11 @@ import type { Fact } from './facts/factsOf'
 import { factsAround, listFacts } from './facts/listFacts'
 import { convincingScore, type DetectorFinding, partsOf } from './finding'
 import type { IncidentGroup } from './groupIncidents'
+import { impactOf } from './impact/impactOf'
 import { isExplainedBy } from './rankCauses'
-import type { Symptom } from './symptoms'
+import { strongest } from './symptoms'
 import { stepMs } from './timeline/sampleGrid'
 import { withWriter } from './withWriter'
-import { withLostLeases } from './witnesses/lostLeases'
 
 const precedingMs = 5 * 60_000
 const repeatsSymptom: readonly CauseKind[] = ['member-down', 'traffic-drop', 'rejected-requests']
@@ -44,25 +44,30 @@ export async function diagnose(
     )
     return { ...one, nextStep: [first, later] as const }
   })
-  return diagnosisOf({ ...incident, causes: named }, analysis)
-}
-
-function diagnosisOf(incident: IncidentGroup, analysis: Analysis): Diagnosis {
-  const symptoms = strongest(incident.symptoms)
-  const effects = incident.effects.filter(
-    ({ score, detector }) => score >= convincingScore && !repeatsSymptom.includes(detector.kind),
-  )
-  const observations = [...symptoms.map(({ text }) => text), ...effects.map(effectText)].slice(0, maxObservations)
   // An effect can begin before the incident, and a guess about its cause must not hide what was observed then.
   const facts = factsAround(
     hullOf([incident, ...incident.effects.filter(({ opens }) => opens !== null)]),
     analysis.facts,
   )
+  const impact = await impactOf(reader, cluster, incident, analysis, facts)
+  return diagnosisOf({ ...incident, causes: named }, analysis, facts, impact)
+}
+
+function diagnosisOf(
+  incident: IncidentGroup,
+  analysis: Analysis,
+  facts: readonly Fact[],
+  impact: Incident['impact'],
+): Diagnosis {
+  const symptoms = strongest(incident.symptoms)
+  const effects = incident.effects.filter(
+    ({ score, detector }) => score >= convincingScore && !repeatsSymptom.includes(detector.kind),
+  )
+  const observations = [...symptoms.map(({ text }) => text), ...effects.map(effectText)].slice(0, maxObservations)
   const causes = incident.causes
     .filter(({ score }) => score >= minScore)
     .map((one) => causeOf(one, { ...incident, symptoms }, facts))
   const precededBy = changesBefore(incident, analysis)
-  const impact = withLostLeases(impactOf(incident, symptoms, analysis), incident, facts)
   const ranked = isExplainedBy(incident.causes)
     ? causes.filter(({ score }) => score >= convincingScore)
     : [unknownCause(unknownTitle(incident, impact.members), precededBy), ...causes]
@@ -83,19 +88,6 @@ function diagnosisOf(incident: IncidentGroup, analysis: Analysis): Diagnosis {
 
 const effectText = ({ title, evidence }: DetectorFinding) =>
   `At the same time: ${title}. ${evidence[0]?.text ?? ''}`.trim()
-
-/** Keeps the longest symptom of each kind and set of members. */
-function strongest(symptoms: readonly Symptom[]): Symptom[] {
-  const order = ['quorum', 'reads', 'outage', 'leaderless', 'errors', 'raft', 'traffic', 'election']
-  return symptoms
-    .toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind) || lengthOf(b) - lengthOf(a))
-    .filter(
-      (one, index, all) =>
-        all.findIndex(
-          ({ kind, members }) => kind === one.kind && (kind === 'raft' || `${members}` === `${one.members}`),
-        ) === index,
-    )
-}
 
 function causeOf(finding: DetectorFinding, incident: IncidentGroup, facts: readonly Fact[]): IncidentCause {
   const { kind, score, members, prefix, namespace, client, evidence, stepKind, pausesMember } = finding
@@ -173,45 +165,4 @@ export function unknownCause(title: string, precededBy: Incident['precededBy']):
     nextStep:
       'Start with the log messages and the metrics that changed, which the incident lists if they were recorded.',
   }
-}
-
-function impactOf(incident: IncidentGroup, symptoms: readonly Symptom[], { observed }: Analysis): Incident['impact'] {
-  const watched = observed.filter((span) => overlaps(span, incident))
-  const all = [...new Set(watched.flatMap(({ members }) => members))].sort()
-  const blocking = incident.causes.find(
-    ({ opens, kind }) => opens === 'critical' && (kind === 'quota-exceeded' || kind === 'corruption'),
-  )
-  if (blocking !== undefined) return { level: 'unavailable', members: all, summary: 'The cluster rejects writes.' }
-  // Ignore symptoms that are much shorter than the longest, such as a brief delay on another member in an election.
-  const longestMs = Math.max(0, ...symptoms.map(lengthOf))
-  const main = symptoms.filter(
-    (one) => lengthOf(one) * 3 >= longestMs || one.kind === 'quorum' || one.kind === 'outage',
-  )
-  const [first] = main
-  if (first === undefined) {
-    if (incident.causes[0]?.impact !== undefined) return incident.causes[0].impact
-    const [unprobed] = incident.causes.flatMap(({ score, members, detector }) =>
-      score >= convincingScore ? (detector.unprobedImpact?.(listText(members)) ?? []) : [],
-    )
-    if (unprobed !== undefined) {
-      return { level: 'unknown', members: [], summary: `${unprobed} The reads of etcdscope cannot show this.` }
-    }
-    return watched.some(({ isProbed }) => isProbed)
-      ? { level: 'none', members: [], summary: 'No member failed or delayed the reads of etcdscope.' }
-      : { level: 'unknown', members: [], summary: 'Client latency was not measured.' }
-  }
-  const members = [...new Set(main.flatMap((one) => one.members))].sort()
-  const extent =
-    members.length === 0
-      ? ''
-      : all.every((name) => members.includes(name))
-        ? 'Clients of all members were affected. '
-        : `Clients of ${listText(members)} were affected. `
-  const outage = main.find((one) => one !== first && one.kind === 'outage')
-  if (first.kind === 'traffic') {
-    // Clients that send nothing may be unable to, or may have nothing to send.
-    return { level: incident.severity === 'critical' ? 'unavailable' : 'unknown', members: [], summary: first.text }
-  }
-  const summary = `${extent}${first.text} ${outage?.text ?? ''}`.trim()
-  return { level: first.kind === 'quorum' ? 'unavailable' : 'degraded', members, summary }
 }

@@ -169,6 +169,9 @@ export function logClue(weight: number, line: TimelineLogLine | undefined): Clue
 export const quoteOf = (line: TimelineLogLine) =>
   `${line.member} logged: ${shortenError(textOf(line)).replace(/\.$/, '')}.`
 
+/** A shorter absence of a member is left out of every stated duration, so that all texts agree. */
+export const minAbsenceMs = 2_000
+
 /** Returns "for 5 s", or "3 times within 29 s, for 15 s in total". */
 export function durationsText(spans: readonly TimeSpan[]): string {
   const total = `for ${formatDuration(sumOf(spans.map(lengthOf)))}`

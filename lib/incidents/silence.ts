@@ -15,14 +15,19 @@ const lostNetwork: SharedFault = {
 }
 
 /** Describes a member's silences as a network outage, if its log proves that it kept running. Otherwise returns null. */
-export function networkOutage(timeline: Timeline, member: string, silences: readonly TimeSpan[]) {
+export function networkOutage(
+  timeline: Timeline,
+  member: string,
+  silences: readonly TimeSpan[],
+  howLong = durationsText(silences),
+) {
   const campaigns = silences.map((one) =>
     lacksQuorum(timeline, one.toMs - 1) ? [] : campaignsDuring(timeline, member, one),
   )
   const attempts = new Set(campaigns.flat().filter(({ kind }) => kind === 'election-started')).size
   if (attempts === 0) return null
   const text = `${member} logged ${plural(attempts, 'election attempt')} meanwhile, so it was running and could not reach its peers.`
-  const silent = `${member} did not respond ${durationsText(silences)}.`
+  const silent = `${member} did not respond ${howLong}.`
   return {
     kind: 'member-isolated' as const,
     suspectedTitle: undefined,
@@ -36,17 +41,13 @@ export function networkOutage(timeline: Timeline, member: string, silences: read
 }
 
 /** Describes a member that did not respond and returned without a restart. Metrics cannot show why. */
-export const networkOrPause = (
-  members: readonly string[],
-  silences: readonly TimeSpan[],
-  member = listText(members),
-) => ({
+export const networkOrPause = (members: readonly string[], howLong: string, member = listText(members)) => ({
   kind: 'member-down' as const,
   suspectedTitle:
     members.length > 1
       ? `${member} were unreachable: possibly their network or paused processes`
       : `${member} was unreachable: possibly its network or a paused process`,
-  summary: `${member} did not respond ${durationsText(silences)}, and continued without a restart. ${members.length > 1 ? 'Their' : 'Its'} network may have been down.`,
+  summary: `${member} did not respond ${howLong}, and continued without a restart. ${members.length > 1 ? 'Their' : 'Its'} network may have been down.`,
   rivals: [
     'a paused process',
     `The log of ${member} would tell: a member without a network keeps logging election attempts, and a paused one logs nothing.`,

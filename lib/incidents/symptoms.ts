@@ -1,15 +1,17 @@
 import type { Incident } from '../contract'
 import { classificationOf } from '../contract/clusters/leaderTransition'
 import { listText } from '../core/text/listText'
-import { chained, hullOf, lengthOf, type TimeSpan } from '../core/time/timeSpan'
-import { formatDuration, formatShare } from '../format/units'
+import { chained, hullOf, lengthOf, overlaps, type TimeSpan } from '../core/time/timeSpan'
+import { formatDuration, formatShare, plural } from '../format/units'
 import { quorumLossesOf } from './detectors/quorumLost'
 import { errorSurgesOf, errorsText } from './detectors/rejectedRequests'
 import { trafficDropsOf } from './detectors/trafficDrop'
-import { slowestOf, unmeasuredEpisodes } from './detectors/withoutMetrics'
-import { compareWithBaseline, durationsText } from './finding'
+import { isUnmeasured } from './detectors/withoutMetrics'
+import { compareWithBaseline, durationsText, minAbsenceMs } from './finding'
+import type { Pause } from './impact/writePause'
 import { episodesWhere, joined, surgeOf, sustainedMs } from './timeline/episodes'
-import { leaderlessSpans, outagesOf } from './timeline/outages'
+import { isSlowRequest, slowestLine, spanOfLine } from './timeline/logLines'
+import { leaderlessSpans, outagesOf, quorumLossAt } from './timeline/outages'
 import { always, below, type QuietLimits } from './timeline/quietLimits'
 import { lowest, sumOf, type Timeline } from './timeline/timeline'
 
@@ -21,6 +23,14 @@ export interface Symptom extends TimeSpan {
   readonly members: readonly string[]
   readonly opens: Incident['severity'] | null
   readonly text: string
+  /** Set if it stopped all writes. */
+  readonly pause?: Pause
+  /** The duration of the slowest request that etcd logged. */
+  readonly slowestMs?: number
+  /** True if one of those requests ended with an error, as when its client gave up. */
+  readonly hasFailures?: boolean
+  /** The mean duration of etcdscope's reads. Absent if one of them failed. */
+  readonly readMs?: number
 }
 
 /** A read that takes this long is slow. The network time between etcdscope and the cluster is not counted. */
@@ -32,6 +42,24 @@ export function symptomsOf(timeline: Timeline): Symptom[] {
   return [slowReads, failedCalls, lostTraffic, slowRaft, loggedDelays, absences, elections].flatMap((find) =>
     find(timeline),
   )
+}
+
+/** Keeps the longest symptom of each kind and set of members. */
+export function strongest(symptoms: readonly Symptom[]): Symptom[] {
+  const order = ['quorum', 'reads', 'outage', 'leaderless', 'errors', 'raft', 'traffic', 'election']
+  return symptoms
+    .toSorted(
+      (a, b) =>
+        order.indexOf(a.kind) - order.indexOf(b.kind) ||
+        (b.slowestMs ?? 0) - (a.slowestMs ?? 0) ||
+        lengthOf(b) - lengthOf(a),
+    )
+    .filter(
+      (one, index, all) =>
+        all.findIndex(
+          ({ kind, members }) => kind === one.kind && (kind === 'raft' || `${members}` === `${one.members}`),
+        ) === index,
+    )
 }
 
 const warnIfSustained = ({ activeMs }: { activeMs: number }) => (activeMs >= sustainedMs ? ('warning' as const) : null)
@@ -69,7 +97,8 @@ function slowReads(timeline: Timeline): Symptom[] {
         : []),
       ...(failedShare > 0 ? [`Of the reads through ${names}, ${formatShare(failedShare)} failed.`] : []),
     ]
-    return { ...episode, kind: 'reads', text: sentences.join(' ') }
+    const isOnlySlow = reads.during > 0 && !(failedShare > 0)
+    return { ...episode, kind: 'reads', text: sentences.join(' '), ...(isOnlySlow && { readMs: reads.during * 1000 }) }
   })
 }
 
@@ -102,13 +131,33 @@ function slowRaft(timeline: Timeline): Symptom[] {
   })
 }
 
+/** etcd logs every request above 100 ms, which no client notices. Clients time out after a few seconds. */
+export const noticedMs = 1_000
+const timedOutMs = 5_000
+
+/** The requests that wait through a stall are all logged at its end, so one line is enough if it is slow enough. */
 function loggedDelays(timeline: Timeline): Symptom[] {
-  return unmeasuredEpisodes(timeline, ({ kind }) => kind === 'slow-apply', 10_000)
-    .filter((one) => one.lines.length >= 10 && lengthOf(one) >= sustainedMs)
-    .map(({ lines, ...episode }) => {
-      const text = `${listText(episode.members)} logged at least ${lines.length} slow requests of up to ${slowestOf(lines)}.`
-      return { ...episode, kind: 'raft', opens: 'warning', text }
-    })
+  const requests = timeline.logLines
+    .filter((line) => isSlowRequest(line) && isUnmeasured(timeline, line))
+    .map((line) => ({ ...spanOfLine(line), line }))
+  return chained(requests, 10_000).flatMap((chain): Symptom | [] => {
+    const span = hullOf(chain)
+    const lines = chain.map(({ line }) => line)
+    const slowestMs = slowestLine(lines)?.fields.tookMs ?? 0
+    // One request can have a line of each kind.
+    const applies = lines.filter(({ kind }) => kind === 'slow-apply').length
+    const count = Math.max(applies, lines.length - applies)
+    const isSustained = count >= 10 && lengthOf(span) >= sustainedMs
+    if (!isSustained && slowestMs < noticedMs) return []
+    // In a stall, the members whose requests were only a little slow are not the affected ones.
+    const affected = lines.filter(({ fields }) => (fields.tookMs ?? 0) >= Math.min(noticedMs, slowestMs / 10))
+    const members = [...new Set(affected.map(({ member }) => member))].sort()
+    const loggers = listText([...new Set(lines.map(({ member }) => member))].sort())
+    const opens = slowestMs >= (isSustained ? noticedMs : timedOutMs) ? 'warning' : 'info'
+    const text = `${loggers} logged at least ${plural(count, 'slow request')} of up to ${formatDuration(slowestMs)}.`
+    const hasFailures = affected.some(({ fields }) => fields.error !== undefined)
+    return { ...span, kind: 'raft', members, opens, slowestMs, hasFailures, text }
+  })
 }
 
 /** Of these symptoms, only a lost quorum opens an incident. For the others, detectors decide what is routine. */
@@ -125,7 +174,7 @@ function absences(timeline: Timeline): Symptom[] {
   ): Symptom[] =>
     // Repeated absences are one symptom. Each loss of quorum is separate, because it keeps an incident open.
     chained(
-      spans.filter((span) => lengthOf(span) >= 2_000),
+      spans.filter((span) => lengthOf(span) >= minAbsenceMs),
       kind === 'quorum' ? 0 : 60_000,
     ).map((chain) => ({
       ...hullOf(chain),
@@ -133,6 +182,7 @@ function absences(timeline: Timeline): Symptom[] {
       members,
       opens: kind === 'quorum' ? 'critical' : kind === 'leaderless' && chain.some(isUnprobed) ? 'warning' : null,
       text: `${what} ${durationsText(chain).replace('for ', beganUnobserved(chain, members) ? 'for at least ' : 'for ')}.`,
+      ...(kind === 'quorum' && { pause: pauseOfLoss(timeline, hullOf(chain), beganUnobserved(chain, members)) }),
     }))
   const outages = outagesOf(timeline)
   return [
@@ -147,6 +197,22 @@ function absences(timeline: Timeline): Symptom[] {
     ]),
     ...symptom('quorum', quorumLossesOf(timeline), timeline.members, 'No member was seen as the leader'),
   ]
+}
+
+function pauseOfLoss(timeline: Timeline, loss: TimeSpan, beganUnobserved: boolean): Pause {
+  const after = { fromMs: loss.toMs + 1, toMs: loss.toMs + 5_000 }
+  const hasEnded = timeline.histories.some(({ states }) =>
+    states.some((one) => /^(leader|follower)$/.test(one.state) && overlaps(one, after)),
+  )
+  const timesMs = [0.25, 0.5, 0.75].map((share) => loss.fromMs + share * lengthOf(loss))
+  const isCertain = timesMs.some((atMs) => quorumLossAt(timeline, atMs) === 'lost')
+  const observed = timeline.members.filter((member) => timesMs.some((atMs) => timeline.stateAt(member, atMs)))
+  return {
+    ...loss,
+    precision: beganUnobserved ? 'at-least' : 'about',
+    isUnended: !hasEnded,
+    through: isCertain ? undefined : observed,
+  }
 }
 
 /** The log can date an election before the first scrape that finds the old leader silent. */
@@ -165,13 +231,18 @@ function isBounded(timeline: Timeline, atMs: number, leaderlessMs: number): bool
 function elections(timeline: Timeline): Symptom[] {
   return timeline.leaderChanges
     .filter((change) => classificationOf(change) === 'unplanned')
-    .map(({ atMs, leaderlessMs, fromName, toName, transition }) => ({
+    .map(({ atMs, earliestMs, leaderlessMs, fromName, toName, transition }) => ({
       kind: 'election',
       fromMs: atMs - Math.min(leaderlessMs, 60_000),
       toMs: silenceAfter(timeline, fromName, atMs) ?? atMs,
       members: [],
       // A stopped leader opens no incident. Even in a routine rolling restart, the handover sometimes fails.
       opens: transition === 'stopped' ? null : 'info',
-      text: `${toName} was elected${fromName === null || fromName === toName ? '' : ` in place of ${fromName}`}. Writes paused for ${isBounded(timeline, atMs, leaderlessMs) ? `up to ${formatDuration(leaderlessMs)}` : 'an unknown time'}.`,
+      text: `${toName} was elected${fromName === null || fromName === toName ? '' : ` in place of ${fromName}`}.`,
+      pause: {
+        fromMs: atMs - leaderlessMs,
+        toMs: atMs,
+        precision: earliestMs === undefined && isBounded(timeline, atMs, leaderlessMs) ? 'at-most' : null,
+      },
     }))
 }

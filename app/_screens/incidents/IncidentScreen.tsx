@@ -62,7 +62,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
       <Headline
         tone={severityTone[incident.severity]}
         sentence={incident.title}
-        reasons={`Started ${start}, ${incident.to === null ? '' : 'lasted '}${incidentDuration(incident, nowMs)}. ${faults.length > 1 ? `It has ${faults.length} faults.` : incident.impact.summary}`}
+        reasons={`${incident.impact.summary} Started ${start}, ${incident.to === null ? '' : 'lasted '}${incidentDuration(incident, nowMs)}.${faults.length > 1 ? ` It has ${faults.length} faults.` : ''}`}
         actions={
           <>
             {incident.to === null && needsRecovery(incident) && (

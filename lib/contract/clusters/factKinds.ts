@@ -17,6 +17,7 @@ export const factKinds = [
   'no-leader',
   'lease-lost',
   'error-line',
+  'slow-sync',
   'setting-changed',
   'version-changed',
   'member-removed',
@@ -25,4 +26,7 @@ export const factKinds = [
   'handshake-rejected',
   'process-started',
   'leader-transfer',
+  'slow-request',
+  'slow-compaction',
+  'late-heartbeat',
 ] as const

@@ -147,8 +147,25 @@ const diagnosed = z.object({
   title: z.string().describe('The title of the first cause. It is worded as a suspicion unless that is confirmed.'),
   impact: z.object({
     level: z.enum(['unavailable', 'degraded', 'none', 'unknown']),
-    members: memberNames.describe('Names of the members whose clients were affected.'),
-    summary: z.string(),
+    members: memberNames.describe('Names of the members whose clients were affected, apart from any `writePause`.'),
+    summary: z.string().describe('How much the incident hurt clients. Pages, reports and messages all show this text.'),
+    writePause: z
+      .object({
+        count: z.number().int(),
+        longestMs: z.number().optional().describe('Absent if the duration is unknown.'),
+        precision: z.enum(['at-most', 'about', 'at-least']).optional().describe('How to read `longestMs`.'),
+      })
+      .optional()
+      .describe('Present if an election, a lost quorum or a stall stopped the writes.'),
+    slowestRequestMs: z
+      .number()
+      .optional()
+      .describe('The slowest request in the log of a member without metrics. Absent if there is none.'),
+    expiredLeases: z
+      .number()
+      .int()
+      .optional()
+      .describe("The number of etcd's leases that expired from the first `writePause` on. Absent if it is unknown."),
     lostLeases: z
       .array(
         z.object({

@@ -11,6 +11,7 @@ export const incidentFact = z.object({
     .number()
     .int()
     .describe('How often it was seen, at least. Log lines that differ only in numbers count together.'),
+  longestMs: z.number().optional().describe('For a logged delay, the longest one, which the text quotes.'),
   text: z.string().describe('States the fact without its time. It claims no cause.'),
 })
 export type IncidentFact = z.infer<typeof incidentFact>

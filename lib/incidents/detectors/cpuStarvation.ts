@@ -3,7 +3,15 @@ import { listText } from '../../core/text/listText'
 import { chained, contains, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatMetric } from '../../format/units'
 import { appliedLag } from '../explainedInputs'
-import { compareWithBaseline, type Detector, durationsText, metricClue, type Suspicion, stateClue } from '../finding'
+import {
+  compareWithBaseline,
+  type Detector,
+  durationsText,
+  metricClue,
+  minAbsenceMs,
+  type Suspicion,
+  stateClue,
+} from '../finding'
 import { networkOrPause, networkOutage, unloggedPause } from '../silence'
 import { type Episode, episodesOf, joined, sustainedMs } from '../timeline/episodes'
 import { receivingPeers, votersAt } from '../timeline/outages'
@@ -85,6 +93,13 @@ function pausesOf(timeline: Timeline, member: string): Episode[] {
     .map((span) => ({ ...span, members: [member], activeMs: lengthOf(span) }))
 }
 
+/** A pause also includes the election that it caused. Its text has the polled silence, as the incident's symptom has. */
+function silenceText(timeline: Timeline, member: string, pauses: readonly TimeSpan[]): string {
+  const polled = timeline.historyOf(member)?.outages.filter((one) => lengthOf(one) >= minAbsenceMs) ?? []
+  const silences = polled.filter((one) => pauses.some((pause) => overlaps(one, pause)))
+  return durationsText(silences.length > 0 ? silences : pauses)
+}
+
 function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
   const [member = ''] = episode.members
   const names = listText(episode.members)
@@ -103,6 +118,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
   const usualTrip = highest(peers.map((peer) => timeline.usual('roundTrip', peer, episode.fromMs, member)))
   const pauses = pausesOf(timeline, member).filter((pause) => overlaps(pause, episode))
   const longestMs = highest(pauses.map(lengthOf))
+  const silence = silenceText(timeline, member, pauses)
   const latencies = timeline.within('statusLatency', member, episode)
   const isSteady = latencies.length >= 3 && highest(latencies) < 1.25 * lowest(latencies)
   const isSlowForPeers = inbound >= 0.03 && !(inbound < 5 * usualTrip)
@@ -134,7 +150,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
     title: `${names} paused or short of CPU`,
     summary: `The etcd process on ${names} ${isOnHost ? 'was' : 'may have been'} paused or short of CPU time. ${
       pauses.length > 0
-        ? `It did not respond ${durationsText(pauses)}, and continued without a restart.`
+        ? `It did not respond ${silence}, and continued without a restart.`
         : isSlow
           ? `A simple Status call takes ${status.text}.`
           : `Its peers wait ${formatMetric(inbound, 'seconds')} for it.`
@@ -142,7 +158,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
     nextStep: `Check ${names} for CPU limits and throttling, CPU steal, busy neighbours, swapping and virtual machine pauses.`,
     clues: [
       pauses.length > 0 &&
-        stateClue(0.6, `${member} did not respond ${durationsText(pauses)}, and the same process responded again.`),
+        stateClue(0.6, `${member} did not respond ${silence}, and the same process responded again.`),
       isSlow && status.clue(pauses.length > 0 ? 0.05 : Math.min(0.55, 0.15 + (0.1 * episode.activeMs) / stepMs)),
       isSlowForPeers &&
         metricClue(
@@ -186,8 +202,8 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
     ],
     ...(!isOnHost &&
       longestMs >= 3_000 &&
-      (isLogSilent ? unloggedPause(episode.members) : networkOrPause(episode.members, pauses))),
-    ...networkOutage(timeline, member, pauses),
+      (isLogSilent ? unloggedPause(episode.members) : networkOrPause(episode.members, silence))),
+    ...networkOutage(timeline, member, pauses, silence),
   }
 }
 

@@ -75,6 +75,7 @@ export const defragmentation: Detector = {
       const fact = Number.isNaN(tookMs)
         ? `${member} ${seenMs > 0 ? `ran a defragmentation for at least ${formatDuration(seenMs)}` : 'began a defragmentation'}, and no end of it was seen.`
         : `${member} was defragmented for ${formatDuration(tookMs)}.`
+      const weight = blockedMs >= 1_000 ? 0.92 : blockedMs >= 200 ? 0.45 : 0.1
       const sizes = timeline.within('dbSize', member, widened(episode, 2 * stepMs))
       const [before = 0, after = 0] = [sizes[0], sizes.at(-1)]
       return {
@@ -85,7 +86,9 @@ export const defragmentation: Detector = {
         nextStep:
           'Defragment one member at a time and outside peak hours. Move leadership and clients away from it first.',
         clues: [
-          metricClue(blockedMs >= 1_000 ? 0.92 : blockedMs >= 200 ? 0.45 : 0.1, 'defragmentationTime', fact),
+          timeline.hasMetrics(episode, episode.members)
+            ? metricClue(weight, 'defragmentationTime', fact)
+            : { weight, source: 'log' as const, text: fact },
           after < 0.95 * before &&
             metricClue(0.04, 'dbSize', `Its database shrank from ${formatBytes(before)} to ${formatBytes(after)}.`),
         ],

@@ -25,8 +25,7 @@ export const fdExhaustion: Detector = {
   explains: [],
   quietWhen: { openFiles: ({ max }, minOf) => max < minOf('maxFiles') / 2 },
   isChronic: true,
-  unprobedImpact: (names) =>
-    `New connections to ${names} may have waited or failed, while established ones kept working.`,
+  unprobedImpact: (names) => `New connections to ${names} can wait or fail.`,
   detect(timeline) {
     const lowestLimit = lowest(timeline.members.flatMap((member) => timeline.within('maxFiles', member, timeline.span)))
     const isEverHigh = timeline.reaches('openFiles', lowestLimit / 2)

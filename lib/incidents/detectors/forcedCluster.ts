@@ -1,6 +1,6 @@
 import { listText } from '../../core/text/listText'
 import { chained, contains, hullOf, widened } from '../../core/time/timeSpan'
-import { type Finder, type Suspicion, stateClue } from '../finding'
+import { type Finder, type Step, type Suspicion, stateClue } from '../finding'
 import { membershipOf } from '../timeline/clusterChanges'
 import { sustainedMs } from '../timeline/episodes'
 import { settingsOf } from '../timeline/memberSettings'
@@ -17,6 +17,11 @@ export const forcedCluster: Finder = {
   effectOf: ['restore'],
   detect: (timeline) => forcedClustersOf(timeline),
 }
+
+export const forcedClusterStep = (member: string, dropped: string): Step => [
+  `Remove \`--force-new-cluster\` from ${member} first, or its next start drops all members again. Keep the data of ${dropped}, which can hold writes that ${member} lacks.`,
+  'Then add one member at a time with an empty data directory.',
+]
 
 /**
  * Finds a member that restarted and dropped all other voters while they were running. A removal needs no restart, and
@@ -55,10 +60,7 @@ export function forcedClustersOf(timeline: Timeline, hasLostWrites = false): Sus
       holdMs: replacedWithinMs,
       title: `${member} formed a cluster of its own`,
       summary: `${member} restarted${hasFlag ? ' with `--force-new-cluster`' : ''}, and ${names} left the member list${wereRunning ? ' while running' : ''}. ${member} is the only voter.`,
-      nextStep: [
-        `Remove \`--force-new-cluster\` from ${member} first, or its next start drops all members again. Keep the data of ${names}, which can hold writes that ${member} lacks.`,
-        `Then add one member at a time with an empty data directory.`,
-      ],
+      nextStep: forcedClusterStep(member, names),
       clues: [
         stateClue(0.95, `${names} left the member list when ${member} restarted.`),
         hasFlag && stateClue(0.04, `${member} logged \`force-new-cluster\` at its start.`),

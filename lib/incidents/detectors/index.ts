@@ -16,6 +16,7 @@ import { failedStart } from './failedStart'
 import { fdExhaustion } from './fdExhaustion'
 import { forcedCluster } from './forcedCluster'
 import { largeValues } from './largeValues'
+import { lateHeartbeats } from './lateHeartbeats'
 import { lateVoter } from './lateVoter'
 import { leaderPlacement } from './leaderPlacement'
 import { leaseExpiry } from './leaseExpiry'
@@ -111,5 +112,6 @@ export const detectors: readonly Finder[] = [
   lostTolerance,
   unstartedLearner,
   slowScrapes,
+  lateHeartbeats,
   ...withoutMetrics,
 ]

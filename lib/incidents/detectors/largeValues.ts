@@ -10,7 +10,7 @@ import { sumOf } from '../timeline/timeline'
 import { entryMembersOf } from './writeFlood'
 
 const manyBytesPerS = 200_000
-const largeValueBytes = 50_000
+export const largeValueBytes = 50_000
 
 export const largeValues: Detector = {
   kind: 'large-values',

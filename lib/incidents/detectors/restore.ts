@@ -72,7 +72,7 @@ export const restore: Detector = {
   explains: [memberFailure, { inputs: /^(quorum-lost|source-reachable)$/ }],
   quietWhen: {},
   isClusterWide: true,
-  unprobedImpact: () => 'Clients may have lost writes, and their watches may miss changes.',
+  unprobedImpact: () => 'Recent writes can be missing.',
   detect: (timeline) =>
     timeline.restores.filter(opensIncident).map((found) => {
       const { atMs, how, fromRevision, toRevision, hasOldMembers, isThroughApi, undoneMs = Infinity } = found

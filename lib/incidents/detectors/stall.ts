@@ -54,11 +54,6 @@ export const stall: Detector = {
             "The API server's log shows whether its requests to etcd timed out.",
           ] as const,
         }),
-        impact: {
-          level: 'unavailable',
-          members: [],
-          summary: isControlPlane ? 'Kubernetes could not change objects.' : 'Clients could not write.',
-        },
         clues: [
           { weight: 0.5, source: 'history', text: texts.summary } satisfies Clue,
           stateClue(0.25, 'The writes are missing from etcd, and were not only delivered late.'),

@@ -95,7 +95,7 @@ function ledOn(timeline: Timeline, { fromMs, toMs }: Blindness, silent: string):
   const hasFallen = puts.during < puts.before / 2
   const fall = hasFallen ? ` Writes fell to ${puts.text}, so clients may have been cut off too.` : ''
   const known = 'etcd kept its leader.'
-  return { ...mayHaveStalled(`${silent} ${known}`, `${known}${fall}`), isOwnLink: !hasFallen }
+  return { ...mayHaveStalled(`${silent} ${known}${fall}`, hasFallen ? 'Writes fell.' : known), isOwnLink: !hasFallen }
 }
 
 /** A count over the whole silence hides a shorter stall, and one in which clients queued their requests. */

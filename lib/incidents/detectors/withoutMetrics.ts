@@ -1,17 +1,29 @@
+import { groupBy } from '../../core/groupBy'
 import { listText } from '../../core/text/listText'
-import { lengthOf, widened } from '../../core/time/timeSpan'
+import { hullOf, lengthOf, widened } from '../../core/time/timeSpan'
 import { etcdctlAtMember } from '../../format/clusterCommands'
-import { formatDuration, plural } from '../../format/units'
-import { type Finder, logClue, type Suspicion } from '../finding'
+import { formatBytes, formatDuration, plural } from '../../format/units'
+import { type Clue, type Finder, logClue, type Suspicion } from '../finding'
 import { episodesOfLines, sustainedMs } from '../timeline/episodes'
-import type { TimelineLogLine } from '../timeline/logLines'
+import {
+  heaviest,
+  isOwnMismatch,
+  isSlowRequest,
+  linesIn,
+  remoteHostOf,
+  slowestLine,
+  spanOfLine,
+  type TimelineLogLine,
+} from '../timeline/logLines'
 import { highest, type Timeline } from '../timeline/timeline'
 import { isHeavyRead } from './expensiveReads'
+import { forcedClusterStep } from './forcedCluster'
+import { largeValueBytes } from './largeValues'
 
 /** Finds causes in the log for periods in which the detectors that need metrics have none. */
 
 /** The others' metrics do not help if the member that logs its trouble is too slow to be scraped. */
-const isUnmeasured = (timeline: Timeline, { member, atMs }: TimelineLogLine) =>
+export const isUnmeasured = (timeline: Timeline, { member, atMs }: TimelineLogLine) =>
   !timeline.hasMetrics(
     { fromMs: atMs, toMs: atMs },
     timeline.historyOf(member) ? [member] : undefined,
@@ -30,8 +42,7 @@ export function unmeasuredEpisodes(
   )
 }
 
-export const slowestOf = (lines: readonly TimelineLogLine[]) =>
-  formatDuration(highest(lines.map(({ fields }) => fields.tookMs ?? 0)))
+const slowestOf = (lines: readonly TimelineLogLine[]) => formatDuration(longestMs(lines))
 
 const logged = (
   detector: Omit<Finder, 'detect' | 'quietWhen'>,
@@ -39,6 +50,7 @@ const logged = (
   describe: (
     names: string,
     lines: TimelineLogLine[],
+    timeline: Timeline,
   ) => Pick<Suspicion, 'title' | 'summary' | 'nextStep'> & Partial<Suspicion>,
   lacksMetrics = isUnmeasured,
   gapMs = 30_000,
@@ -49,8 +61,8 @@ const logged = (
     unmeasuredEpisodes(timeline, matches, gapMs, lacksMetrics).map(({ lines, ...episode }) => ({
       ...episode,
       opens: lengthOf(episode) >= sustainedMs ? 'warning' : null,
-      clues: [logClue(0.7, lines[0])],
-      ...describe(listText(episode.members), lines),
+      clues: [logClue(0.7, slowestLine(lines))],
+      ...describe(listText(episode.members), lines, timeline),
     })),
 })
 
@@ -90,30 +102,175 @@ function isFullnessUnmeasured(timeline: Timeline, line: TimelineLogLine): boolea
   )
 }
 
+/** A large database takes a few seconds to compact, in batches that delay nothing. */
+const slowCompactionMs = 5_000
+
+/** Imported metrics can lack the counters of compactions, which are only meant for debugging. */
+const isCompactionUnmeasured = (timeline: Timeline, line: TimelineLogLine) =>
+  timeline.members.every((member) => Number.isNaN(timeline.peak('compactedKeys', member, scrapesNear(timeline, line))))
+
+const spanOfLines = (lines: readonly TimelineLogLine[]) => hullOf(lines.map(spanOfLine))
+
+const requestsDuring = (timeline: Timeline, lines: readonly TimelineLogLine[]) =>
+  linesIn(timeline, widened(spanOfLines(lines), 0, 1_000), 'slow-apply', 'slow-call').filter(isSlowRequest)
+
+const longestMs = (lines: readonly TimelineLogLine[]) => slowestLine(lines)?.fields.tookMs ?? 0
+
+const loggedClue = (weight: number, text: string): Clue => ({ weight, source: 'log', text })
+
+const isLargeWrite = (line: TimelineLogLine) =>
+  isSlowRequest(line) && (line.fields.requestBytes ?? 0) >= largeValueBytes
+
+const minRejections = 30
+
 const alarm = { opens: 'critical', members: [] } as const
 
 export const withoutMetrics: readonly Finder[] = [
   logged(
     { kind: 'slow-disk', effectOf: ['defragmentation'] },
     ({ kind }) => kind === 'slow-fsync',
-    (names, lines) => ({
+    (names, lines, timeline) => ({
       // A sync is logged when it ends, so a disk that hangs has only one line.
-      fromMs: Math.min(...lines.map(({ atMs, fields }) => atMs - (fields.tookMs ?? 0))),
+      ...spanOfLines(lines),
       opens: lines.length > 2 || lines.some(({ fields }) => (fields.tookMs ?? 0) >= sustainedMs) ? 'warning' : 'info',
       title: `Slow disk on ${names}`,
       summary: `${names} logged ${plural(lines.length, 'slow WAL sync')} of up to ${slowestOf(lines)}.`,
       nextStep: 'Look for other heavy users of the disk and for exhausted IOPS limits.',
+      clues: [
+        logClue(0.7, slowestLine(lines)),
+        logClue(0.1, slowestLine(linesIn(timeline, widened(spanOfLines(lines), sustainedMs), 'late-heartbeat'))),
+      ],
     }),
+  ),
+  logged(
+    { kind: 'compaction', isClusterWide: true, effectOf: ['slow-disk', 'cpu-starvation', 'defragmentation'] },
+    ({ kind, fields }) => kind === 'compaction' && (fields.tookMs ?? 0) >= slowCompactionMs,
+    (names, lines, timeline) => {
+      const delayed = requestsDuring(timeline, lines)
+      return {
+        ...spanOfLines(lines),
+        opens: 'info',
+        title: 'Slow compaction',
+        summary: `A compaction took ${lines.length > 1 ? 'up to ' : ''}${slowestOf(lines)} on ${names}.`,
+        rivals: ['a slow disk', 'Check whether requests are also slow between the compactions.'],
+        nextStep: 'Check the latency of the disks. Compact more often, so that each run has less to remove.',
+        clues: [
+          loggedClue(0.35, `etcd logged that the compaction took ${slowestOf(lines)}.`),
+          (longestMs(delayed) >= 1_000 || delayed.length >= 10) &&
+            loggedClue(0.2, `Requests took up to ${slowestOf(delayed)} meanwhile.`),
+        ],
+      }
+    },
+    isCompactionUnmeasured,
+  ),
+  logged(
+    { kind: 'large-values', isClusterWide: true, effectOf: ['slow-disk'] },
+    isLargeWrite,
+    (names, lines, timeline) => {
+      const writes = requestsDuring(timeline, lines).filter(({ fields }) => (fields.requestBytes ?? 0) > 0)
+      const largest = highest(lines.map(({ fields }) => fields.requestBytes ?? 0))
+      const fact = `${names} logged ${plural(lines.length, 'slow write')} of up to ${formatBytes(largest)}.`
+      return {
+        opens: lengthOf(spanOfLines(lines)) >= sustainedMs ? 'info' : null,
+        prefix: heaviest(lines, ({ fields }) => fields.prefix),
+        client: heaviest(lines, remoteHostOf),
+        title: 'Large values',
+        summary: fact,
+        rivals: ['usual writes that something else delayed', 'Compare the request traffic with an earlier period.'],
+        nextStep: 'Find the client among the expensive requests, and store that data outside etcd.',
+        // A few large writes are slow along with all others, whatever the cause.
+        clues: [loggedClue(lines.length >= 10 && 2 * lines.length >= writes.length ? 0.5 : 0.2, fact)],
+      }
+    },
+  ),
+  logged(
+    { kind: 'snapshot-transfer', effectOf: ['slow-disk'] },
+    ({ kind }) => /^snapshot-(sending|sent|failed)$/.test(kind),
+    (names, lines, timeline) => {
+      const id = heaviest(lines, ({ fields }) => fields.peer) ?? ''
+      const receiver = timeline.nameOf(id) ?? (id || 'a peer')
+      const failures = lines.filter(({ kind }) => kind === 'snapshot-failed')
+      const isNew = timeline.seatChanges.some((one) => one.id === id && one.from === null)
+      return {
+        ...(id !== '' && { members: [receiver] }),
+        // Every new member starts from a snapshot.
+        opens: failures.length > 2 ? 'warning' : isNew ? null : 'info',
+        title: `Snapshot transfer to ${receiver}`,
+        summary: `${names} logged a transfer of the database to ${receiver}${failures.length > 0 ? ', which failed' : ''}.`,
+        nextStep: `If transfers repeat or fail, check the disk and the bandwidth of ${receiver}.`,
+        clues: [logClue(0.6, failures[0] ?? lines[0])],
+      }
+    },
   ),
   logged(
     { kind: 'expensive-reads' },
     (line) => line.kind === 'slow-apply' && isHeavyRead(line),
-    (names, lines) => ({
+    (names, lines, timeline) => ({
       title: `Expensive reads through ${names}`,
       summary: `${names} logged ${plural(lines.length, 'large read')} of up to ${slowestOf(lines)}.`,
       rivals: ['usual reads that something else delayed', 'Compare the response traffic with an earlier period.'],
       nextStep: 'Find the client among the expensive requests, and make it read in pages.',
+      clues: [
+        logClue(0.7, slowestLine(lines)),
+        // A request that waits for a large read takes about as long as that read.
+        longestMs(requestsDuring(timeline, lines)) >= Math.max(1_000, 5 * longestMs(lines)) &&
+          loggedClue(-0.3, 'Small requests took much longer than the large reads.'),
+      ],
     }),
+  ),
+  logged(
+    { kind: 'rejected-requests' },
+    ({ kind }) => kind === 'invalid-token' || kind === 'auth-failed',
+    (_, lines) => {
+      // A client whose token expires is rejected once by any member, and logs in again.
+      const often = [...groupBy(lines, ({ member }) => member)].filter(([, own]) => own.length >= minRejections)
+      const members = often.map(([member]) => member).sort()
+      return {
+        members,
+        title: `${listText(members) || 'etcd'} rejects credentials`,
+        summary: `etcd logged ${plural(lines.length, 'line')} about invalid tokens or passwords.`,
+        nextStep: 'Check the credentials of the clients, and that all members have the same `--auth-token` keys.',
+        impact: { level: 'degraded', members, summary: 'Requests with invalid credentials failed.' },
+        clues: [logClue(members.length > 0 ? 0.6 : 0, lines[0])],
+      }
+    },
+    isUnmeasured,
+    15_000,
+  ),
+  logged(
+    { kind: 'cluster-mismatch', isClusterWide: true, effectOf: ['never-formed', 'failed-start', 'restore'] },
+    isOwnMismatch,
+    (names, lines, timeline) => {
+      const peers = [...new Set(lines.flatMap(({ fields: { peer } }) => (peer && timeline.nameOf(peer)) ?? []))]
+      const loggers = [...new Set(lines.map(({ member }) => member))]
+      // Each side rejects the other, so the smaller one has left the cluster.
+      const members = (peers.length > 0 && peers.length < loggers.length ? peers : loggers).sort()
+      return {
+        members,
+        title: `${listText(members)} and the other members have different cluster IDs`,
+        summary: `The peers of ${names} ignored its requests, because they belong to another cluster.`,
+        nextStep: `Keep clients away from ${listText(members)}, and check its data directory and \`--initial-cluster\`.`,
+      }
+    },
+  ),
+  logged(
+    { kind: 'membership-change', isClusterWide: true },
+    ({ kind, fields }) => kind === 'starting' && fields.details?.['force-new-cluster'] === 'true',
+    (names, lines, timeline) => {
+      // A recovery drops only members that are down, and those log nothing.
+      const exits = linesIn(timeline, widened(spanOfLines(lines), 0, 60_000), 'member-removed')
+      const dropped = [...new Set(exits.map(({ member }) => member))].sort()
+      return {
+        ...spanOfLines([...lines, ...exits]),
+        members: [...new Set(lines.map(({ member }) => member)), ...dropped],
+        opens: 'critical',
+        title: `${names} formed a cluster of its own`,
+        summary: `${names} restarted with \`--force-new-cluster\`${dropped.length > 0 ? `, and dropped ${listText(dropped)} while running` : ''}.`,
+        rivals: ['a deliberate recovery', `Ask who started ${names} with that flag.`],
+        nextStep: forcedClusterStep(names, listText(dropped) || 'the other members'),
+        clues: [loggedClue(0.4, `${names} logged \`force-new-cluster\` at its start.`), logClue(0.55, exits[0])],
+      }
+    },
   ),
   logged(
     { kind: 'quota-exceeded' },

@@ -16,6 +16,7 @@ import { stepMs } from '../timeline/sampleGrid'
 import type { Signal } from '../timeline/signals'
 import type { Timeline } from '../timeline/timeline'
 import type { LostLease } from '../witnesses/lostLeases'
+import { delayFacts } from './delayFacts'
 
 /**
  * Everything that etcdscope calls observed is created here, from stored rows and without any finding (ADR 0034). A
@@ -31,7 +32,7 @@ export interface Fact extends TimeSpan, Pick<IncidentFact, 'kind' | 'text'> {
 const minStateMs = 2_000
 
 export function factsOf(timeline: Timeline, deletions: readonly MassDeletion[]): Fact[] {
-  const sources = [logged, states, exits, starts, reported, expiries, changes, rollbacks, leases]
+  const sources = [logged, delayFacts, states, exits, starts, reported, expiries, changes, rollbacks, leases]
   return [...sources.flatMap((source) => source(timeline)), ...deletions.map(deleted)]
 }
 
@@ -57,7 +58,6 @@ const quotedAs: Partial<Record<LogKind, Fact['kind']>> = {
   'cluster-mismatch': 'error-line',
   'database-locked': 'error-line',
   'member-removed': 'error-line',
-  'slow-fsync': 'error-line',
   'clock-drift': 'error-line',
 }
 

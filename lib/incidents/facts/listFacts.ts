@@ -5,6 +5,7 @@ import { chained, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../
 import { mainFacts } from '../../format/incidentFacts'
 import { logLeadMs } from '../groupIncidents'
 import { takeoverMs } from '../witnesses/lostLeases'
+import { delayKinds } from './delayFacts'
 import type { Fact } from './factsOf'
 
 /** Selects the facts of an incident by their time alone, so that no cause can hide one. */
@@ -16,9 +17,9 @@ const maxFacts = 50
 const lagMs = 5_000
 const quotations: readonly Fact['kind'][] = ['fatal-line', 'exit-line', 'signal', 'error-line', 'handshake-rejected']
 
-/** A repeated line has addresses or times that differ each time. */
+/** A repeated line has addresses or times that differ each time. Of the delays, only the worst is quoted. */
 const keyOf = ({ kind, members, text }: Pick<Fact, 'kind' | 'members' | 'text'>) =>
-  `${kind} ${members} ${quotations.includes(kind) ? text.replace(/\d+/g, '') : text}`
+  `${kind} ${members} ${delayKinds.includes(kind) ? '' : quotations.includes(kind) ? text.replace(/\d+/g, '') : text}`
 
 export const factsAround = (incident: TimeSpan, facts: readonly Fact[]) =>
   facts.filter((one) => overlaps(one, widened(incident, logLeadMs, one.lostLease ? takeoverMs : lagMs)))
@@ -33,7 +34,8 @@ export function listFacts(facts: readonly Fact[]) {
       const { fromMs, toMs } = hullOf(same)
       const { kind, members, text } = longest
       const [from, to] = [timeOf(Math.round(fromMs)), timeOf(Math.round(toMs))]
-      return { kind, members: [...members], from, to, count: chained(same, 0).length, text }
+      const delay = delayKinds.includes(kind) && { longestMs: lengthOf(longest) }
+      return { kind, members: [...members], from, to, count: chained(same, 0).length, ...delay, text }
     }),
   )
 }
@@ -45,10 +47,11 @@ export function listFacts(facts: readonly Fact[]) {
 export function mergedFacts(known: Listed, found: Listed, seesAll: boolean): Listed {
   const all = new Map((seesAll ? [] : (known.facts ?? [])).map((one) => [keyOf(one), one]))
   for (const one of found.facts ?? []) {
-    const { from, to, count } = all.get(keyOf(one)) ?? one
+    const stored = all.get(keyOf(one)) ?? one
+    const { from, to, count, longestMs = 0 } = stored
     const isSeparate = to < one.from || one.to < from
     all.set(keyOf(one), {
-      ...one,
+      ...(longestMs > (one.longestMs ?? 0) ? stored : one),
       from: timeOf(Math.min(Date.parse(from), Date.parse(one.from))),
       to: timeOf(Math.max(Date.parse(to), Date.parse(one.to))),
       count: isSeparate ? count + one.count : Math.max(count, one.count),
@@ -59,7 +62,7 @@ export function mergedFacts(known: Listed, found: Listed, seesAll: boolean): Lis
 
 /** Rollups blur the time of a fact that comes from metrics, but the log keeps its times. */
 export const quotedFacts = ({ facts = [] }: Listed): Listed => ({
-  facts: facts.filter(({ kind }) => quotations.includes(kind)),
+  facts: facts.filter(({ kind }) => quotations.includes(kind) || delayKinds.includes(kind)),
 })
 
 function limited(all: readonly IncidentFact[], omitted = 0) {

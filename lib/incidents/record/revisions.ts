@@ -17,6 +17,13 @@ const maxLeaderChanges = 500
 export const isWorse = (a: Pick<Diagnosis, 'severity'>, b: Pick<Diagnosis, 'severity'>) =>
   severitiesDescending.indexOf(a.severity) < severitiesDescending.indexOf(b.severity)
 
+const longestWaitMs = ({ writePause, slowestRequestMs = 0 }: Diagnosis['impact']) =>
+  Math.max(writePause?.longestMs ?? 0, slowestRequestMs)
+
+/** A wait does not replace a cluster that served nothing, as with a full quota. */
+const isHarsher = (a: Diagnosis['impact'], b: Diagnosis['impact']) =>
+  longestWaitMs(a) > longestWaitMs(b) && (a.level === 'unavailable' || b.level !== 'unavailable')
+
 const beliefOf = ([first]: readonly IncidentCause[]) => `${first?.kind} ${first?.members} ${first?.confidence}`
 const strengthOf = ([first]: readonly IncidentCause[]) => first?.score ?? 0
 export const logEvidenceOf = (causes: readonly IncidentCause[]) =>
@@ -43,12 +50,16 @@ export function developed(record: IncidentRecord, sighting: Sighting, found: Dia
   // A sighting that misses the start has no healthy baseline, so it replaces the diagnosis only if it knows more.
   const isBetter = start === sighting || isWorse(found, known) || strengthOf(found.causes) > strengthOf(known.causes)
   const changes = new Map([...known.leaderChanges, ...found.leaderChanges].map((one) => [one.at, one]))
+  const seesAll = start === sighting && end === sighting
+  const [better, other] = isBetter ? [found, known] : [known, found]
   const diagnosis = {
-    ...(isBetter ? found : known),
+    ...better,
+    // The worst moment of a long incident can be outside the part that has the better diagnosis.
+    impact: !seesAll && isHarsher(other.impact, better.impact) ? other.impact : better.impact,
     severity: (isWorse(found, known) ? found : known).severity,
     ...(known.remainder && { remainder: known.remainder }),
     faults: mergedFaults(start === sighting ? [] : (known.faults ?? []), found.faults ?? []),
-    ...mergedFacts(known, found, start === sighting && end === sighting),
+    ...mergedFacts(known, found, seesAll),
     precededBy: (start === sighting ? found : known).precededBy,
     leaderChanges: [...changes.values()].sort((a, b) => a.at.localeCompare(b.at)).slice(0, maxLeaderChanges),
   }

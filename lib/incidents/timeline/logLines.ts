@@ -26,8 +26,12 @@ const groups: readonly (readonly LogKind[])[] = [
   ['slow-apply', 'slow-call'],
   ['alarm', 'quota-exceeded', 'database-locked', 'auth-enabled', ...membershipKinds],
   ['apply-failed'],
+  ['snapshot-sending', 'snapshot-sent'],
+  ['invalid-token'],
 ]
 export const linesPerGroup = 3_000
+/** The limit for a chunk that has no other evidence. The flood limits let five members store about this many slow requests. */
+export const linesWithoutMetrics = 30_000
 const earlierLines = 50
 
 export async function readLogLines(
@@ -35,13 +39,13 @@ export async function readLogLines(
   cluster: ClusterRef,
   span: TimeSpan,
   hasOutage: boolean,
+  limit = linesPerGroup,
 ): Promise<TimelineLogLine[]> {
-  const read = (kinds: readonly LogKind[], range: TimeSpan, limit: number) =>
-    reader.logEntries(cluster, { ...range, kinds, limit, order: 'desc' })
+  const read = (kinds: readonly LogKind[], range: TimeSpan, most: number) =>
+    reader.logEntries(cluster, { ...range, kinds, limit: most, order: 'desc' })
   // One query is enough unless the log is busy.
-  const some = await read(groups.flat(), span, linesPerGroup)
-  const lines =
-    some.length < linesPerGroup ? some : (await Promise.all(groups.map((one) => read(one, span, linesPerGroup)))).flat()
+  const some = await read(groups.flat(), span, limit)
+  const lines = some.length < limit ? some : (await Promise.all(groups.map((one) => read(one, span, limit)))).flat()
   // Also read earlier lines. A missing shutdown message proves a crash only if the previous process's log is known.
   const hasStart = lines.some(({ kind }) => kind === 'starting')
   // The earlier start lines also have the settings, which can explain trouble between the members.
@@ -85,6 +89,22 @@ export function systemErrorsOf(
 /** Whether a peer rejected the cluster ID of the member that logged this. Any stranger can cause the other mismatches. */
 export const isOwnMismatch = ({ kind, message }: Pick<TimelineLogLine, 'kind' | 'message'>) =>
   kind === 'cluster-mismatch' && message.startsWith('request sent was ignored')
+
+/** Maintenance calls, such as a defragmentation, are logged in the same way but are meant to take long. */
+export const isSlowRequest = ({ kind, fields: { operation = '' } }: TimelineLogLine) =>
+  kind === 'slow-apply' || (kind === 'slow-call' && /^(range|put|txn|delete_range|lease_\w+)$/.test(operation))
+
+/** etcd logs a delay when it ends. */
+export const spanOfLine = ({ atMs, fields: { tookMs = 0 } }: TimelineLogLine): TimeSpan => ({
+  fromMs: atMs - Math.round(tookMs),
+  toMs: atMs,
+})
+
+export const slowestLine = (lines: readonly TimelineLogLine[]) =>
+  lines.reduce<TimelineLogLine | undefined>(
+    (worst, line) => ((line.fields.tookMs ?? 0) > (worst?.fields.tookMs ?? -1) ? line : worst),
+    undefined,
+  )
 
 export function textOf({ message, fields: { error, signal } }: TimelineLogLine): string {
   const detail = error ?? signal

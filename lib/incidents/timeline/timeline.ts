@@ -41,7 +41,13 @@ export interface Recorded {
   readonly witnesses?: Witnesses
 }
 
-export async function readTimeline(reader: StoreReader, cluster: ClusterRef, grid: SampleGrid, nowMs: number) {
+export async function readTimeline(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  grid: SampleGrid,
+  nowMs: number,
+  maxLines?: number,
+) {
   const { fromMs } = grid.span
   const toMs = Math.min(nowMs, grid.span.toMs)
   const [states, leaderChanges] = await Promise.all([
@@ -50,7 +56,7 @@ export async function readTimeline(reader: StoreReader, cluster: ClusterRef, gri
     grid.read(reader, cluster, toMs),
   ])
   const hasOutage = states.some(({ state }) => state === 'down')
-  const logLines = await readLogLines(reader, cluster, { fromMs, toMs }, hasOutage)
+  const logLines = await readLogLines(reader, cluster, { fromMs, toMs }, hasOutage, maxLines)
   const restores = await readRestores(reader, cluster, { fromMs, toMs })
   const witnesses = await readWitnesses(reader, cluster, { fromMs, toMs }, states)
   const recorded = { states, leaderChanges, logLines, restores, witnesses }

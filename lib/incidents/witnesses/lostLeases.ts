@@ -1,7 +1,6 @@
 import type { Incident } from '../../contract'
 import { groupBy } from '../../core/groupBy'
 import type { TimeSpan } from '../../core/time/timeSpan'
-import { lostLeasesText } from '../../format/lostLeases'
 import { isElectionLease, leaseNameOf, shortHolder } from '../../kubernetes/describe/leaseHolders'
 import type { ChangeRow } from '../../store/store'
 
@@ -30,18 +29,15 @@ export function lostLeasesIn(changes: readonly ChangeRow[]): LostLease[] {
   )
 }
 
-/** Adds the Leases among an incident's facts to its impact, unless clients are known not to have suffered. */
-export function withLostLeases(
-  impact: Incident['impact'],
+/** Returns the Leases among an incident's facts that were lost after it began. */
+export function lostLeasesOf(
   { fromMs }: TimeSpan,
   facts: readonly { readonly lostLease?: LostLease }[],
-): Incident['impact'] {
+): NonNullable<Incident['impact']['lostLeases']> {
   const losses = facts.flatMap(({ lostLease }) => (lostLease && lostLease.atMs >= fromMs ? lostLease : []))
-  if (losses.length === 0 || impact.level === 'none') return impact
   // Neighbouring chunks can have the same loss.
   const distinct = [...new Map(losses.map((one) => [`${one.name} ${one.atMs}`, one])).values()]
-  const lostLeases = [...groupBy(distinct, ({ name }) => name)]
+  return [...groupBy(distinct, ({ name }) => name)]
     .map(([name, own]) => ({ name, count: own.length, restarts: own.filter((one) => one.hasRestarted).length }))
     .sort((a, b) => a.name.localeCompare(b.name, 'en'))
-  return { ...impact, summary: `${impact.summary} ${lostLeasesText(lostLeases)}`, lostLeases }
 }

@@ -29,7 +29,7 @@ const maxHolderChanges = 500
 const [maxWritesBefore, maxWritesAfter] = [1_500, 4_000]
 const aroundMs = 60_000
 /** No component gives up its Lease after a shorter pause. */
-const minPauseMs = 8_000
+export const minPauseMs = 8_000
 /** The API server reports a longer failure of etcd by itself. */
 const maxPauseMs = 120_000
 /** These are few and renewed every two seconds, however many Nodes and writes the cluster has. */

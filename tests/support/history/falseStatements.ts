@@ -96,6 +96,10 @@ const checks: Partial<Record<IncidentFact['kind'], Check>> = {
   'fatal-line': logged(/"level":"(fatal|panic)"| C \| |^panic: |^fatal error: |^flag provided but not defined/),
   signal: logged(signalLine),
   'error-line': logged(/"level":"(warn|error|fatal|panic)"| [WEC] \| |data-dir used by/),
+  'slow-sync': logged(/slow fdatasync|sync duration of/),
+  'slow-request': logged(/took too long|request stats/),
+  'slow-compaction': logged(/finished scheduled compaction/),
+  'late-heartbeat': logged(/failed to send out heartbeat on time/),
   'handshake-rejected': logged(/rejected connection/),
   'process-started': started,
   // Only users and roles change without a restart.

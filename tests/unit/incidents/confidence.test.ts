@@ -75,7 +75,7 @@ describe('on recordings of real etcd', () => {
       kind: 'member-isolated',
       title: 'Suspected: m4 keeps losing its network',
     })
-    expect(withLogs.impact.summary).toContain('m4 did not respond 4 times')
+    expect(withLogs.observations.join()).toContain('m4 did not respond 4 times')
     for (let toMs = truth.faultFromMs + 10_000; toMs < truth.faultToMs; toMs += 4_000) {
       const { groups } = await analyzed(cluster, { ...truth, toMs })
       expect(groups.map(({ quietAtMs }) => quietAtMs > toMs)).toEqual([true])
@@ -111,7 +111,7 @@ describe('on recordings of real etcd', () => {
   })
 
   it('errors are listed by method and code', async () => {
-    expect((await replay('oversized-requests')).withoutLogs.impact.summary).toContain('Put with InvalidArgument')
+    expect((await replay('oversized-requests')).withoutLogs.observations.join()).toContain('Put with InvalidArgument')
   })
 
   it.each([

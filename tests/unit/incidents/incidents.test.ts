@@ -160,7 +160,7 @@ it('a long incident keeps its ID, comes first in the overview and fires one aler
   )
   const [open] = await recentIncidents(db.reader, cluster, at(620))
   expect(incidentText(open)).toMatch(
-    /^Likely cause: The disk of m2 is slow: .*\nTo confirm: .*\nImpact: Clients of m2 were affected\. .*\nNext step: Run iostat/s,
+    /^Likely cause: The disk of m2 is slow: .*\nTo confirm: .*\nImpact: Reads through m2 took about 1\.6 s\.\nNext step: Run iostat/s,
   )
 
   const finished = { id, from: '2027-01-05T12:09:30.000Z', to: '2027-01-05T12:25:00.000Z' }

@@ -1,9 +1,7 @@
 import { causeKinds, type Incident, type IncidentCause } from '../../../contract'
-import { listText } from '../../../core/text/listText'
 import { unhedgedTitle } from '../../../format/incident'
 import { faultIdsOf, faultLine, lastingFaults } from '../../../format/incidentFaults'
 import { logGroupText } from '../../../format/logGroup'
-import { lostLeasesText } from '../../../format/lostLeases'
 import { severeKinds } from '../incidents/corrections'
 import type { Brief } from '../notification'
 import { fitEvidence, wordsOf } from './fitEvidence'
@@ -11,13 +9,12 @@ import { churnLine } from './incidentText'
 
 /** A message has 70 words. Its prefix, times, labels and link take the rest. */
 const maxWords = 59
-const maxImpactWords = 10
 const maxOtherFaults = 3
 
 /** Fits an incident into one message. The step is never cut, because its end can be what makes it safe (ADR 0080). */
 export function incidentBrief(incident: Incident, health: string | undefined, heading: string, nowMs: number): Brief {
   const [cause] = incident.causes
-  const impact = impactOf(incident)
+  const impact = incident.impact.summary
   if (cause === undefined) return { impact, health }
   const next = cause.firstStep ?? cause.nextStep
   let room = maxWords - wordsOf(heading, impact, health, next).length
@@ -32,16 +29,11 @@ export function incidentBrief(incident: Incident, health: string | undefined, he
     stated || cause.fact?.kind === 'pod-exit'
       ? []
       : evidenceOf(incident, cause).filter((text) => text !== impact && !text.startsWith(cause.title))
-  // The evidence says more than the names of the members whose requests suffered.
-  const spared = impact === requestsImpact(incident) ? wordsOf(impact).length - wordsOf(anyRequestsImpact).length : 0
-  const isImpactShortened =
-    first !== undefined && wordsOf(first).length > room && wordsOf(first).length <= room + spared
-  if (isImpactShortened) room += spared
   const isQuotation = cause.evidence[0]?.source === 'log' || cause.kind === 'unknown'
   const main = first && take(fitEvidence(first, room, isQuotation))
   const evidence = [main, take(others[0])].filter(Boolean).join(' ')
   return {
-    impact: isImpactShortened ? anyRequestsImpact : impact,
+    impact,
     health,
     cause: stated,
     evidence,
@@ -49,46 +41,6 @@ export function incidentBrief(incident: Incident, health: string | undefined, he
     churn: churnLine(incident),
     also: otherFaultsOf(incident, cause, nowMs),
   }
-}
-
-/** No measurement of requests shows these harms. */
-const harms: Partial<Record<IncidentCause['kind'], string>> = {
-  restore: 'Recent writes can be missing.',
-  'cluster-mismatch': 'Clients can reach the wrong data.',
-}
-
-/** Lost Leases are how many operators first notice etcd, so they stay when the summary is too long. */
-function impactOf(incident: Incident): string {
-  const { summary, lostLeases } = incident.impact
-  const text = clientImpactOf(incident)
-  return text === summary ? text : `${text} ${lostLeasesText(lostLeases)}`.trim()
-}
-
-function clientImpactOf(incident: Incident): string {
-  const {
-    impact: { level, summary },
-    causes: [cause],
-    facts = [],
-  } = incident
-  const harm = cause && harms[cause.kind]
-  if (harm) return harm
-  if (level !== 'unavailable' && facts.some(({ kind }) => kind === 'data-differs'))
-    return 'Clients can read wrong data.'
-  if (level === 'none') return 'No effect on clients was measured.'
-  if (wordsOf(summary).length <= maxImpactWords) return summary
-  if (level === 'unknown') return 'The effect on clients was not measured.'
-  if (level === 'unavailable') return 'The cluster failed to serve requests.'
-  return requestsImpact(incident)
-}
-
-const anyRequestsImpact = 'Requests were slow or failed.'
-
-function requestsImpact({ impact: { members }, leaderChanges }: Incident): string {
-  if (members.length === 0) return anyRequestsImpact
-  const first = leaderChanges.at(0)
-  const last = leaderChanges.at(-1)
-  const hasLed = first?.planned === false && `${members}` === first.fromName && last?.toName !== first.fromName
-  return `Requests to ${hasLed ? 'the former leader ' : ''}${listText(members)} were slow or failed.`
 }
 
 /** A line of the log or the history names the error, the client or the keys, so it follows the main evidence. */
