@@ -1,7 +1,7 @@
 import type { Incident, IncidentCause, IncidentDetail, IncidentNote, ListedIncident } from '../contract'
 import { minuteMs } from '../core/time/lengths'
 import { objectName } from './explanation'
-import { formatDuration, formatSpan } from './units'
+import { formatDuration, formatSpan, formatUtc } from './units'
 
 export const impactLabels: Readonly<Record<Incident['impact']['level'], string>> = {
   unavailable: 'Requests failed',
@@ -82,6 +82,12 @@ export function incidentDuration(
   const known = incident.problem?.isStartUnseen ? `at least ${length}` : length
   if (to === null) return `open for ${known}`
   return hasUnseenEnd(incident) ? `at least ${length} (end not seen)` : known
+}
+
+/** Says that an incident stands for others like it. `starts` has the starts of all of them, oldest first. */
+export function repetitionText(starts: readonly string[]): string {
+  const [first, last] = [starts.at(0), starts.at(-1)].map((start) => start && formatUtc(Date.parse(start)))
+  return starts.length < 2 ? '' : `This is the worst of ${starts.length} such incidents from ${first} to ${last}.`
 }
 
 export const hasUnseenEnd = ({ faults = [], problem }: Pick<AnyIncident, 'faults' | 'problem'>): boolean =>

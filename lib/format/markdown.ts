@@ -24,7 +24,8 @@ function markupOf(part: Part): string {
 
 /** A chat also finds mentions, links and emoji, such as `@all`, `example.com` and `:key:`. */
 const isPlain = (word: string) =>
-  /^[\p{L}\p{N}.,:;()/%'"’…→×≥≤+=?-]+$/u.test(word) && !/\/\/|:[\w+-]*[a-z][\w+-]*:|[\p{L}\p{N}]\.\p{L}{2}/iu.test(word)
+  /^[\p{L}\p{N}.,:;()/%'"’“”…→×≥≤+=?-]+$/u.test(word) &&
+  !/\/\/|:[\w+-]*[a-z][\w+-]*:|[\p{L}\p{N}]\.\p{L}{2}/iu.test(word)
 
 /** Chats ignore backslash escapes, but all of them leave code alone. */
 function asCode(word: string): string {

@@ -1,13 +1,31 @@
 import { rm, writeFile } from 'node:fs/promises'
 import { version } from '../../config/version'
+import type { Incident } from '../../contract'
 import { badRequest, errorMessage } from '../../core/errors'
 import { arrangeChecks, findingLabels } from '../../format/doctor'
+import { incidentDuration, repetitionText } from '../../format/incident'
+import { mainFacts } from '../../format/incidentFacts'
 import { logGroupText } from '../../format/logGroup'
-import { plural } from '../../format/units'
+import { formatUtc, plural } from '../../format/units'
 import { command } from '../command'
 import { exitCodes } from '../exitCodes'
 import { runWithCleanup } from '../runInterruptible'
 import { visibleLines } from '../terminal/visibleText'
+
+const maxFacts = 6
+
+function incidentLines(incident: Incident, starts: readonly string[], nowMs: number): string[] {
+  const { from, title, impact, facts = [], logGroups = [] } = incident
+  const details = [
+    `${impact.summary} ${repetitionText(starts)}`.trim(),
+    ...mainFacts(facts, maxFacts).map(({ text }) => text),
+    ...logGroups.map(logGroupText),
+  ]
+  return [
+    `${formatUtc(Date.parse(from))}, ${incidentDuration(incident, nowMs)}: ${title}`,
+    ...details.map((text) => `  ${text}`),
+  ]
+}
 
 export const analyze = command(
   {
@@ -78,10 +96,12 @@ export const analyze = command(
         ...(status === 'failed' ? details.map((detail) => `    ${data.mask(detail)}\n`) : []),
       ])
       if (hasMembers) await terminal.write(visibleLines(`${scopeOfInput}\nChecks: ${counts}.\n${listed.join('')}`))
-      for (const { title, logGroups = [] } of data.described) {
-        const lines = [title, ...logGroups.map((group) => `  ${logGroupText(group)}`)]
+      for (const [at, incident] of data.described.entries()) {
+        const lines = incidentLines(incident, data.ranked[at]?.starts ?? [], data.nowMs)
         await terminal.write(visibleLines(`\n${lines.map(data.mask).join('\n')}\n`))
       }
+      const omitted = data.ranked.length - data.described.length
+      if (omitted > 0) await terminal.write(`\nThe report lists ${omitted} more, which did less harm.\n`)
       // A directory or an archive usually has other files too.
       const unread = data.input.files.filter(({ name, isRead }) => !isRead && paths.includes(name))
       if (unread.length === 0) return undefined

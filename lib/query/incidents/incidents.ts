@@ -22,17 +22,18 @@ import { readsRange } from '../caveats/reads'
 import { readsMembers } from '../caveats/readsMembers'
 import type { WriteScope } from '../common/writeScope'
 
-const maxIncidents = 500
+const maxListed = 500
 
 /** Lists the incidents that overlap a time range, newest first. */
 export async function incidents(
   scope: Scope,
   input: Omit<InputOf<'incidents'>, 'about'> & Partial<Pick<InputOf<'incidents'>, 'about'>>,
+  { maxIncidents = maxListed } = {},
 ): Promise<AnswerOf<'incidents'>> {
   const { about = 'etcd' } = input
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
-  const aboutEtcd = about === 'kubernetes' ? [] : await ifAllowed(etcdIncidents(scope, cluster, range))
+  const aboutEtcd = about === 'kubernetes' ? [] : await ifAllowed(etcdIncidents(scope, cluster, range, maxIncidents))
   if (aboutEtcd === null) addCaveat(scope, 'scope', "Your access does not include etcd's incidents.")
   const records = about === 'etcd' ? [] : (await problemsWithin(scope, cluster, range, maxIncidents + 1)).records
   if (about !== 'etcd') await readsProblems(scope, cluster, range)
@@ -60,7 +61,12 @@ export async function incidents(
   return { items, nextCursor: null, truncated: truncatedBefore !== null }
 }
 
-async function etcdIncidents(scope: Scope, cluster: ClusterRow, range: TimeSpan): Promise<Incident[]> {
+async function etcdIncidents(
+  scope: Scope,
+  cluster: ClusterRow,
+  range: TimeSpan,
+  maxIncidents: number,
+): Promise<Incident[]> {
   const analyzing = await isAnalyzing(scope, cluster, range)
   await readsMembers(scope, cluster, range, etcdInputs)
   if (analyzing) addCaveat(scope, 'unfinished', analyzingText)

@@ -13,9 +13,11 @@ import {
   unexplainedText,
   unhedgedTitle,
 } from '../../format/incident'
-import { faultTimeline } from '../../format/incidentFaults'
+import { factLines, factsHeading } from '../../format/incidentFacts'
+import { faultIdsOf, faultTimeline } from '../../format/incidentFaults'
 import { classificationText, leaderChangeWhen } from '../../format/leaderChangeText'
 import { leaderMoveText } from '../../format/leaderMove'
+import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
 import { link, type Markdown, md } from '../../format/markdown'
 import { fixHeading, problemCauseText } from '../../format/problem'
 import { formatDuration, formatUtc } from '../../format/units'
@@ -24,11 +26,12 @@ import type { ClusterRow } from '../../store'
 import { alertMoments, type Moment } from '../incidents/alertMoments'
 import { isAboutIncident, spanOfIncident } from '../incidents/alertsOfIncident'
 import { caveatSection } from './summaryMarkdown'
+import { withoutRepeats } from './withoutRepeats'
 
 const maxMoments = 100
 const maxObjects = 50
 
-/** Writes an incident as Markdown. It quotes no stored value. */
+/** Writes an incident as Markdown, with the impact first and the cause once. It quotes no stored value. */
 export async function postmortem(
   scope: Scope,
   cluster: ClusterRow,
@@ -51,9 +54,9 @@ export async function postmortem(
     return md`${skipped}- ${formatUtc(atMs).replace(day, '').replace(' UTC', '')} ${text}\n`
   })
   const noteLines = notes.map((note) => md`- ${formatUtc(Date.parse(note.at))}, ${noteHeading(note)}. ${note.text}\n`)
-  return md`## Incident in ${cluster.name}: ${title}
+  return md`## Incident in ${cluster.name}${problem ? md`: ${title}` : md` on ${day}`}
 
-Began ${formatUtc(Date.parse(from))}, ${incident.to === null ? '' : 'lasted'} ${incidentDuration(incident, scope.nowMs)}. Severity: ${severity}. ${link('Open in etcdscope', externalHref(scope.externalUrl ?? '', incidentHref(cluster.name, id)))}
+Began ${formatUtc(Date.parse(from))}, ${incident.to !== null && md`lasted `}${incidentDuration(incident, scope.nowMs)}. Severity: ${severity}. ${link('Open in etcdscope', externalHref(scope.externalUrl ?? '', incidentHref(cluster.name, id)))}
 
 ### Impact
 
@@ -66,17 +69,34 @@ ${review && md`Reviewed: ${noteHeading(review)}.\n\n`}${problem ? problemCause(p
 ${timeline}${notes.length > 0 && md`\n### Notes\n\n${noteLines}`}${caveatSection(caveats)}`.text
 }
 
-function etcdCause({ causes }: IncidentDetail): Markdown {
-  const [cause] = causes
-  const isKnown = cause !== undefined && cause.kind !== 'unknown'
+function etcdCause(incident: IncidentDetail): Markdown {
+  const {
+    causes: [cause, ...others],
+    observations,
+  } = withoutRepeats(incident)
+  if (cause === undefined) return md``
+  const isKnown = cause.kind !== 'unknown'
   const confidence = isStatedByFact(cause)
     ? 'An observed fact states this cause.'
     : 'This cause is inferred from the symptoms, and can be wrong.'
-  const unexplained = cause && unexplainedText(cause)
-  return md`${
-    cause && md`${causeLabel(cause, 0)}: ${isKnown && md`${unhedgedTitle(cause)}. `}${cause.summary}\n`
-  }${isKnown && md`\nConfidence: ${confidence}\n`}${unexplained && md`\n${unexplainedLabel}: ${unexplained}\n`}`
+  const unexplained = unexplainedText(cause)
+  const paragraphs = [
+    md`${causeLabel(cause, 0)}: ${cause.summary}`,
+    isKnown && md`Confidence: ${confidence}`,
+    unexplained && md`${unexplainedLabel}: ${unexplained}`,
+    ...others.map((other, at) => md`${causeLabel(other, at + 1)}: ${unhedgedTitle(other)}.`),
+  ]
+  // Each line has a label, because recorded text must not begin one.
+  const evidence = [
+    ...cause.evidence.map(({ text, supports }) => md`- ${supports ? 'For the cause' : 'Against it'}: ${text}\n`),
+    ...factLines(incident, timeOfDay).map((text) => md`- ${factsHeading}: ${text}\n`),
+    ...unquotedLogGroups(incident).map((group) => md`- ${logGroupsHeading}: ${logGroupText(group)}\n`),
+    ...observations.map((text) => md`- Symptom: ${text}\n`),
+  ]
+  return md`${paragraphs.map((text, at) => text && md`${at > 0 && md`\n`}${text}\n`)}${evidence.length > 0 && md`\n### Evidence\n\n${evidence}`}`
 }
+
+const timeOfDay = (ms: number) => formatUtc(ms).slice(11).replace(' UTC', '')
 
 function problemCause(problem: ProblemDetail): Markdown {
   const { causes, isProven, fix, isFixProven, suspects } = problem
@@ -90,16 +110,21 @@ function problemCause(problem: ProblemDetail): Markdown {
 }
 
 function incidentMoments(incident: IncidentDetail): Moment[] {
-  const { from, to, faults = [], precededBy, leaderChanges } = incident
+  const { from, to, faults = [], precededBy, leaderChanges, causes, impact } = incident
+  // The first cause has its own section, and the incident's times stand for it.
+  const ownIds = causes.slice(0, 1).map((cause) => faultIdsOf(cause).join())
+  const listed = faults.filter(({ id, kind }) => kind !== 'other' || !ownIds.includes(id))
+  // After an outage or without polls, the time of an election is not that of the pause.
+  const areTimed = impact.writePause?.precision === 'at-most'
   const end = hasUnseenEnd(incident) ? 'The incident was closed, but its end was not seen' : 'The incident ended'
   return [
     ...precededBy.filter(({ kind }) => kind !== 'leader-change').map(({ at, summary }) => ({ at, text: summary })),
     { at: from, text: 'The incident began' },
-    ...faults.flatMap(faultTimeline),
+    ...listed.flatMap(faultTimeline),
     ...leaderChanges.map((change) => {
       const { at, classification, leaderlessMs } = change
       const when = change.earliestAt && `, not observed, ${leaderChangeWhen(change, formatUtc)}`
-      const pause = leaderlessMs > 0 ? `, at most ${formatDuration(leaderlessMs)} without a leader` : ''
+      const pause = areTimed && leaderlessMs > 0 ? `, at most ${formatDuration(leaderlessMs)} without a leader` : ''
       const type = classification === 'unknown' ? '' : ` (${classificationText(change)})`
       return { at, text: `Leader change${type}: ${leaderMoveText(change)}${when ?? pause}` }
     }),

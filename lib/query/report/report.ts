@@ -1,7 +1,6 @@
 import type { IncidentDetail, InputOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
 import { incidentChartSpan } from '../../format/incident'
-import { severitiesDescending } from '../../format/severity'
 import { withCaveats } from '../../history/common/caveats'
 import { snapshotOf } from '../../history/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../history/common/scope'
@@ -13,11 +12,14 @@ import { operations } from '../incidents/operations'
 import { logRequests } from '../logs/logRequests'
 import { series } from '../members/series'
 import { createMask } from './maskNames'
+import { rankIncidents } from './rankIncidents'
 import type { ReportData } from './reportPage'
 import { svgChart } from './svgChart'
 
 /** Incidents beyond this number are listed without a description. */
 const maxDescribed = 10
+/** The worst incident can be the oldest, so a report ranks far more of them than a list shows. */
+const maxIncidents = 10_000
 
 /** Reads the parts of an HTML report that are about etcd. It reads no stored value and no setting. */
 export const reportData = withCaveats(readReport)
@@ -34,13 +36,11 @@ async function readReport(
   const chosen = input.incident === undefined ? null : await incident(scope, { cluster, id: input.incident })
   const span = chosen === null ? parseRange(input, scope.nowMs) : incidentChartSpan(chosen, scope.nowMs)
   const range = { cluster, from: String(Math.floor(span.fromMs)), to: String(Math.ceil(span.toMs)) }
-  const listed = chosen === null ? await incidents(scope, range) : { items: [chosen] }
+  const listed = chosen === null ? await incidents(scope, range, { maxIncidents }) : { items: [chosen] }
   const described: IncidentDetail[] = []
-  const bySeverity = listed.items.toSorted(
-    (a, b) => severitiesDescending.indexOf(a.severity) - severitiesDescending.indexOf(b.severity),
-  )
-  for (const { id } of bySeverity.slice(0, maxDescribed))
-    described.push(chosen ?? (await incident(scope, { cluster, id })))
+  const ranked = rankIncidents(listed.items, scope.nowMs)
+  for (const { worst } of ranked.slice(0, maxDescribed))
+    described.push(chosen ?? (await incident(scope, { cluster, id: worst.id })))
 
   const requests = members && (await logRequests(scope, range))
   const groups = requests?.byPrefix ?? []
@@ -81,6 +81,7 @@ async function readReport(
     cluster,
     span,
     listed,
+    ranked,
     described,
     charts,
     requests,

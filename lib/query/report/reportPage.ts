@@ -13,9 +13,9 @@ import { changedMembersOf, changedSeriesNote, changedSeriesOf, changeText } from
 import {
   basisLabels,
   causeLabel,
-  impactLabels,
   incidentDuration,
   noteHeading,
+  repetitionText,
   symptomsHeading,
   unexplainedLabel,
   unexplainedText,
@@ -29,6 +29,7 @@ import { fileSections, limitsOfInput, noIncidentIn, type ReportInput } from './f
 import { type Html, html, list, table, withCode } from './html'
 import { htmlPage } from './htmlPage'
 import type { Mask } from './maskNames'
+import type { Repeated } from './rankIncidents'
 import { summarySection } from './summarySection'
 import { utcTime } from './svgChart'
 import { withoutRepeats } from './withoutRepeats'
@@ -37,6 +38,8 @@ export interface ReportData {
   readonly cluster: string
   readonly span: TimeSpan
   readonly listed: Pick<AnswerOf<'incidents'>, 'items'>
+  /** The most harmful first. */
+  readonly ranked: readonly Repeated[]
   readonly caveats: readonly Caveat[]
   readonly described: readonly IncidentDetail[]
   readonly charts: readonly (Html | null)[]
@@ -84,24 +87,15 @@ ${isBlind ? null : etcdSections(data, charts)}`
 }
 
 function etcdSections(data: ReportData, charts: readonly Html[]): Html {
-  const { listed, described, mask, nowMs, input } = data
+  const { listed, ranked, described, mask, input } = data
   return html`<h2>Incidents</h2>
 ${
   listed.items.length === 0
     ? html`<p>${input?.hasTimes ? noIncidentIn(input) : charts.length === 0 ? 'No metrics were recorded in this period, so incidents are unknown.' : 'No incident was found in the recorded metrics.'}</p>`
-    : table(
-        ['Start', 'Duration', 'Severity', 'Likely cause', 'Impact'],
-        listed.items.map((one) => [
-          time(one.from),
-          incidentDuration(one, nowMs),
-          one.severity,
-          mask(one.title),
-          impactLabels[one.impact.level],
-        ]),
-      )
+    : incidentTables(data)
 }
-${described.length < listed.items.length ? html`<p>The ${plural(described.length, 'most severe incident')} are described below.</p>` : null}
-${described.map((one) => incidentSection(one, mask))}
+${described.length < ranked.length ? html`<p>The first ${described.length} rows are described below.</p>` : null}
+${described.map((one, at) => incidentSection(one, ranked[at]?.starts ?? [], mask))}
 ${chartSection(charts, input)}
 ${events(data)}
 ${expensiveRequests(data)}
@@ -126,6 +120,28 @@ ${table(
 )}`
 }
 
+function incidentTables({ listed, ranked, mask, nowMs }: ReportData): Html {
+  const head = ['Start', 'Duration', 'Severity', 'Likely cause', 'Impact']
+  const rowOf = (one: Incident) => [
+    time(one.from),
+    incidentDuration(one, nowMs),
+    one.severity,
+    mask(one.title),
+    mask(one.impact.summary),
+  ]
+  if (ranked.length === listed.items.length)
+    return html`${ranked.length > 1 ? html`<p>The most harmful incident is first.</p>` : null}${table(
+      head,
+      ranked.map(({ worst }) => rowOf(worst)),
+    )}`
+  return html`<p>The most harmful incident is first. One that repeats has one row, which shows its worst case.</p>
+${table(
+  [...head, 'Times'],
+  ranked.map(({ worst, starts }) => [...rowOf(worst), String(starts.length)]),
+)}
+<details><summary>All ${plural(listed.items.length, 'incident')}, newest first</summary>${table(head, listed.items.map(rowOf))}</details>`
+}
+
 /** Saved files cover a few moments, so only a limit of the analysis is news. */
 function lacks({ caveats, input, mask }: ReportData): Html | null {
   const shown = caveats.filter(({ kind }) => input === undefined || kind === 'limit' || kind === 'unfinished')
@@ -141,12 +157,12 @@ function chartSection(charts: readonly Html[], input: ReportInput | undefined): 
   return input ? null : html`<h2>Charts</h2>\n<p>No metrics were recorded in this period.</p>`
 }
 
-function incidentSection(incident: IncidentDetail, mask: Mask): Html {
-  const { from, title, impact, causes, observations, precededBy, assessments, notes, review } = withoutRepeats(incident)
+function incidentSection(incident: IncidentDetail, starts: readonly string[], mask: Mask): Html {
+  const { from, title, causes, observations, precededBy, assessments, notes, review } = withoutRepeats(incident)
   const rows = changedSeriesOf(incident)
   const columns = changedMembersOf(rows)
   return html`<h2>${time(from)}: ${mask(title)}</h2>
-<p>${mask(impact.summary)}</p>
+<p><b>${mask(incident.impact.summary)}</b> ${repetitionText(starts)}</p>
 ${review && html`<p><b>${mask(noteHeading(review))}</b></p>`}
 ${list(factsHeading, factLines(incident, utcTime).map(mask))}
 ${causes.map((cause, rank) => causeSection(cause, rank, incident, mask))}

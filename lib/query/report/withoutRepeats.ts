@@ -13,7 +13,6 @@ export function withoutRepeats(incident: IncidentDetail): IncidentDetail {
     sentencesOf(text)
       .filter((sentence) => !stated.has(sentence) && stated.add(sentence))
       .join(' ')
-  const impact = { ...incident.impact, summary: unstated(incident.impact.summary) }
   // Evidence against a cause says something new even if its text is known.
   const causes = incident.causes.map((cause) => ({
     ...cause,
@@ -21,5 +20,5 @@ export function withoutRepeats(incident: IncidentDetail): IncidentDetail {
       ({ text, supports }) => !supports || (unstated(text) !== '' && !isQuotedIn(cause.summary, text)),
     ),
   }))
-  return { ...incident, impact, causes, observations: incident.observations.map(unstated).filter(Boolean) }
+  return { ...incident, causes, observations: incident.observations.map(unstated).filter(Boolean) }
 }
