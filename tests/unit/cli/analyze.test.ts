@@ -51,7 +51,9 @@ it.each([
 
 it('does not conclude from the log of an isolated member that the quorum was lost', async () => {
   const data = await analyze(saved({ m0: recording('isolated-member-1').logs.m0 }))
-  expect(titlesOf(data)).toEqual(['Problem on m0 with an unknown cause'])
+  // The older one is a request of 1.2 s while the cluster started.
+  expect(titlesOf(data)).toEqual(Array(2).fill('Problem on m0 with an unknown cause'))
+  expect(data.listed.items.map(({ severity }) => severity)).toEqual(['warning', 'info'])
   expect(data.input.withoutLog).toHaveLength(2)
 })
 

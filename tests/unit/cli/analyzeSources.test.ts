@@ -213,7 +213,10 @@ describe('log files', () => {
     const data = await analyze(
       saved({ ...logs, 'x.log': before, 'y.log': before, 'z.log': slowLines(truth.faultFromMs, 9) }),
     )
-    expect([namesOf(data), titlesOf(data)]).toEqual([['m0', 'm1', 'm2'], ['Suspected: quorum lost']])
+    expect([namesOf(data), titlesOf(data)]).toEqual([
+      ['m0', 'm1', 'm2'],
+      ['Suspected: quorum lost', 'Problem on unidentified-1 and unidentified-2 with an unknown cause'],
+    ])
     expect(reportPage(data)).toMatch(/unidentified-1, unidentified-2, unidentified-3 could not be matched/)
   })
 

@@ -37,7 +37,7 @@ it.each([
   const members = [{ name: 'm1', version: null, dbSizeBytes: null, quotaBytes: null }]
   const incident = {
     ...{ id: 'i', title: 'Leader change', severity: 'info', from: item.at, to: item.at, impact: { summary: '' } },
-    ...{ causes: [], notes: [], precededBy: [], leaderChanges: [item] },
+    ...{ causes: [], observations: [], notes: [], precededBy: [], leaderChanges: [item] },
   }
   const texts = {
     search: listed.flatMap(({ items }) => items)[0].label,
