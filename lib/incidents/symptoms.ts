@@ -8,7 +8,6 @@ import { errorSurgesOf, errorsText } from './detectors/rejectedRequests'
 import { trafficDropsOf } from './detectors/trafficDrop'
 import { isUnmeasured } from './detectors/withoutMetrics'
 import { compareWithBaseline, durationsText, minAbsenceMs } from './finding'
-import type { Pause } from './impact/writePause'
 import { episodesWhere, joined, surgeOf, sustainedMs } from './timeline/episodes'
 import { isSlowRequest, slowestLine, spanOfLine } from './timeline/logLines'
 import { leaderlessSpans, outagesOf, quorumLossAt } from './timeline/outages'
@@ -16,6 +15,16 @@ import { always, below, type QuietLimits } from './timeline/quietLimits'
 import { lowest, sumOf, type Timeline } from './timeline/timeline'
 
 /** Symptoms are what clients experienced. They set an incident's impact, and can open one even if no cause is found. */
+
+/** A period in which no write succeeded. */
+export interface Pause extends TimeSpan {
+  /** How the length of the span relates to the real pause. Null if it says nothing about it. */
+  readonly precision: NonNullable<Incident['impact']['writePause']>['precision'] | null
+  /** Set if no member has been seen to work since. */
+  readonly isUnended?: boolean
+  /** Set if only these members are known to have had no leader. */
+  readonly through?: readonly string[] | undefined
+}
 
 export interface Symptom extends TimeSpan {
   readonly kind: 'reads' | 'errors' | 'raft' | 'outage' | 'leaderless' | 'quorum' | 'election' | 'traffic' | 'log'

@@ -1,9 +1,9 @@
 import { chained, hullOf, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import type { StoredSeries } from '../../store/interfaces/samples'
 import type { ClusterRef, StoreReader } from '../../store/store'
+import type { Pause } from '../symptoms'
 import { signals } from '../timeline/signals'
 import { minPauseMs } from '../witnesses/readWitnesses'
-import type { Pause } from './writePause'
 
 /** Counts the leases that etcd let expire in an incident. Without a complete count, it does not say that none did. */
 

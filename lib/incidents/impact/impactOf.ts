@@ -8,12 +8,12 @@ import type { Analysis } from '../analyze'
 import type { Fact } from '../facts/factsOf'
 import { convincingScore } from '../finding'
 import type { IncidentGroup } from '../groupIncidents'
-import { noticedMs, type Symptom, strongest } from '../symptoms'
+import { noticedMs, type Pause, type Symptom, strongest } from '../symptoms'
 import { sustainedMs } from '../timeline/episodes'
 import { sumOf } from '../timeline/timeline'
 import { lostLeasesOf } from '../witnesses/lostLeases'
 import { expiredLeasesIn } from './expiredLeases'
-import { type Pause, pausesIn, pauseText, writePauseOf } from './writePause'
+import { pausesIn, pauseText, writePauseOf } from './writePause'
 
 /**
  * Says how much an incident hurt, in the terms of a client. The page, the reports, the CLI, MCP and messages all show

@@ -1,23 +1,15 @@
 import type { Incident } from '../../contract'
 import { listText } from '../../core/text/listText'
-import { chained, hullOf, lengthOf, overlaps, type TimeSpan } from '../../core/time/timeSpan'
+import { chained, hullOf, lengthOf, overlaps } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import type { Analysis } from '../analyze'
 import { convincingScore } from '../finding'
 import type { IncidentGroup } from '../groupIncidents'
+import type { Pause } from '../symptoms'
 
 /** Finds when an incident stopped all writes. An election, a lost quorum and a stall at the same time are one pause. */
 
 type WritePause = NonNullable<Incident['impact']['writePause']>
-
-export interface Pause extends TimeSpan {
-  /** How the length of the span relates to the real pause. Null if it says nothing about it. */
-  readonly precision: WritePause['precision'] | null
-  /** Set if no member has been seen to work since. */
-  readonly isUnended?: boolean
-  /** Set if only these members are known to have had no leader. */
-  readonly through?: readonly string[] | undefined
-}
 
 /** A poll finds the new leader this long after the quorum is back. */
 const sameMs = 2_000
