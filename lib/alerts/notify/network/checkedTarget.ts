@@ -55,6 +55,7 @@ const isHostedService = compilePolicy({
     'events.eu.pagerduty.com',
     'api.opsgenie.com',
     'api.eu.opsgenie.com',
+    'api.atlassian.com',
     '*.webhook.office.com',
     '*.logic.azure.com',
     '*.api.powerplatform.com',

@@ -14,6 +14,7 @@ const check = (url: string, allow: string[] = []) =>
 it.each([
   ['https://public.test', []],
   ['https://hooks.slack.com/services/x', []],
+  ['https://api.atlassian.com/jsm/ops/integration', []],
   ['http://1.1.1.1', []],
   ['https://private.test', ['10.0.0.0/8']],
   ['http://private.test', ['private.test']],
