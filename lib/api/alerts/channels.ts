@@ -20,7 +20,8 @@ import {
 import { AppError, badRequest } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { WriteScope } from '../../query/common/writeScope'
-import type { ChannelHealthRow } from '../../store'
+import { isChannelFailing } from '../../query/service/isChannelFailing'
+import type { ChannelHealthRow, OutboxCount } from '../../store/interfaces/notify'
 import { missingRuleCheck } from './ruleSelectors'
 
 /** API handlers for notification channels. Secrets are write-only and never appear in a response. */
@@ -190,11 +191,12 @@ async function itemsOf(scope: WriteScope, open: readonly DecryptedChannel[]): Pr
 function healthOf(
   row: ChannelHealthRow | undefined,
   fault: string | null,
-  { waiting, rejected, failed } = { waiting: 0, rejected: 0, failed: 0 },
+  outbox: OutboxCount | undefined,
 ): Channel['health'] {
+  const { waiting = 0, rejected = 0, failed = 0 } = outbox ?? {}
   const tried = row !== undefined && (row.lastSentMs !== null || row.lastErrorMs !== null)
   return {
-    state: fault !== null || (row?.failures ?? 0) > 0 ? 'failing' : tried ? 'ok' : 'unknown',
+    state: fault !== null || isChannelFailing(row, outbox) ? 'failing' : tried ? 'ok' : 'unknown',
     lastSentAt: timeOrNull(row?.lastSentMs ?? null),
     lastErrorAt: timeOrNull(row?.lastErrorMs ?? null),
     lastError: fault ?? row?.lastError ?? null,

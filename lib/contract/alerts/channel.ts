@@ -221,7 +221,9 @@ export const channel = z.object({
   secretSet: z.boolean(),
   storedSecrets: z.array(z.string()).describe('Names of the secret fields that have a value.'),
   health: z.object({
-    state: z.enum(['unknown', 'ok', 'failing']).describe('A channel that selects no existing rule is failing too.'),
+    state: z
+      .enum(['unknown', 'ok', 'failing'])
+      .describe('A channel is also failing while a queued notification has failed, or if it selects no existing rule.'),
     lastSentAt: time.nullable(),
     lastErrorAt: time.nullable(),
     lastError: z.string().nullable(),

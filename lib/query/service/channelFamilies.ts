@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { type ChannelInput, settingsChannelId, settingsChannelName } from '../../contract'
 import type { Scope } from '../../history/common/scope'
+import { isChannelFailing } from './isChannelFailing'
 import { type Family, family, withLabel } from './prometheusText'
 
 const disabledChannel = z.object({ enabled: z.literal(false) })
@@ -23,8 +24,11 @@ export async function channelFamilies({ reader }: Scope, configured: readonly Ch
     family(
       'etcdscope_channel_up',
       'gauge',
-      'Whether the last notification was delivered (1 or 0). Absent while the channel is disabled.',
-      [...inUse.map(({ channelId, failures }) => ({ labels: labelsOf(channelId), value: failures === 0 ? 1 : 0 }))],
+      'Whether the last notification was delivered, and no queued one has failed (1 or 0). Absent while the channel is disabled.',
+      inUse.map((row) => {
+        const outbox = counts.find(({ channelId }) => channelId === row.channelId)
+        return { labels: labelsOf(row.channelId), value: isChannelFailing(row, outbox) ? 0 : 1 }
+      }),
     ),
     family('etcdscope_notifications_waiting', 'gauge', 'Notifications waiting in the outbox.', [
       ...counts.map(({ channelId, waiting }) => ({ labels: labelsOf(channelId), value: waiting })),

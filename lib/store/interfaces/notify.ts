@@ -85,6 +85,18 @@ export interface NotificationEdit {
   readonly parts: readonly (Pick<NotificationInput, 'key' | 'document' | 'alertIds'> & { state: NotificationState })[]
 }
 
+/** The numbers of a channel's notifications that are not sent. */
+export interface OutboxCount {
+  readonly channelId: string
+  readonly waiting: number
+  /** Of the waiting ones, those that are set aside as rejected. */
+  readonly rejected: number
+  /** Of the waiting ones, those that keep their place although an attempt has failed. */
+  readonly retried: number
+  /** The abandoned ones that are still stored. */
+  readonly failed: number
+}
+
 export interface NotifyReader {
   /** The silences that end after `endsAfterMs`, sorted by end time, latest first. */
   silences(endsAfterMs: number): Promise<SilenceRow[]>
@@ -92,8 +104,7 @@ export interface NotifyReader {
   channels(): Promise<ChannelRow[]>
   channel(id: string): Promise<ChannelRow | null>
   channelHealth(): Promise<ChannelHealthRow[]>
-  /** Counts each channel's unsent notifications, the rejected ones among them, and the retained abandoned ones. */
-  outboxCounts(): Promise<{ channelId: string; waiting: number; rejected: number; failed: number }[]>
+  outboxCounts(): Promise<OutboxCount[]>
   /** For each of these alerts and each channel, the newest unsent notification, or else the newest one. */
   notifiedOf(
     alertIds: readonly string[],

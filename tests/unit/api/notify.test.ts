@@ -7,7 +7,14 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { type Channel, channelInput, type EndpointName, endpoints, type Problem, type Silence } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { provideServerContext } from '@/lib/query/service/serverContext'
-import { type AlertInput, openAlertStore, openNotifyStore, openOperatorWriter } from '@/lib/store'
+import {
+  type AlertInput,
+  type NotificationRow,
+  type NotifyWriter,
+  openAlertStore,
+  openNotifyStore,
+  openOperatorWriter,
+} from '@/lib/store'
 import { openForReading } from '@/lib/store/sql/engine/openDatabase'
 import { startHttpReceiver } from '../../support/alerts/httpReceiver'
 import { startSmtpSink } from '../../support/alerts/smtpSink'
@@ -20,6 +27,8 @@ import { callRoute } from './routes'
 const nowMs = Date.now()
 const cleanups: (() => Promise<void> | void)[] = []
 let databaseUrl = ''
+let outbox: NotifyWriter
+let queueFor: (channelId: string) => Promise<NotificationRow>
 /** The bodies of all responses so far, which are searched for secrets. */
 let allResponses = ''
 
@@ -29,7 +38,7 @@ beforeAll(async () => {
   databaseUrl = record.databaseUrl
   const prod = await record.writer.ensureCluster('prod', 'etcd', false)
   const store = await openAlertStore({ databaseUrl, clock: systemClock })
-  const outbox = await openNotifyStore({ databaseUrl, clock: systemClock })
+  outbox = await openNotifyStore({ databaseUrl, clock: systemClock })
   const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
   const ownership = await store.acquireAlerts('test', 600_000)
   if (ownership === null) throw new Error('the free lease was refused')
@@ -80,6 +89,12 @@ beforeAll(async () => {
     notifications: [notification],
   }
   await outbox.commitPlan(plan)
+  queueFor = async (channelId) => {
+    const { revision: fromRevision } = await reader.notifyState()
+    const notifications = [{ ...notification, channelId, key: channelId, alertIds: [] }]
+    await outbox.commitPlan({ ...plan, fromRevision, notifications })
+    return (await outbox.waiting(channelId, 1))[0]
+  }
   const fixed = channelInput.parse({
     name: 'fixed',
     target: { kind: 'slack', url: 'https://hooks.test/canary-settings' },
@@ -241,6 +256,28 @@ describe('the channel endpoints', () => {
     expect(health.lastSentAt).not.toBeNull()
     expect(JSON.parse(receiver.requests[1]?.body ?? '')).toMatchObject({ reason: 'test', status: 'resolved' })
     await requestOk('deleteChannel', { params: { id } })
+  })
+
+  it.each([
+    ['rejected', 'failing'],
+    ['waiting', 'failing'],
+    ['held', 'ok'],
+    ['failed', 'ok'],
+  ] as const)('report a tested channel whose failed message is %s as %s', async (state, expected) => {
+    const receiver = await startHttpReceiver()
+    const { id } = await requestOk<Channel>('createChannel', { body: { name: 'owing', target: hook(receiver.url) } })
+    onTestFinished(async () => void (await requestOk('deleteChannel', { params: { id } })))
+    const message = await queueFor(id)
+    const error = '127.0.0.1 returned HTTP 400.'
+    await outbox.recordFailure(message, { atMs: nowMs, error, state, failures: 1, nextTryMs: null })
+    const shown = async () => [
+      (await requestOk<Channel>('channel', { params: { id } })).health.state,
+      (await (await callRoute('exposition')).text()).match(/channel_up{channel="owing"} (\d)/)?.[1],
+    ]
+    expect(await requestOk('testChannel', { params: { id } })).toMatchObject({ ok: true })
+    expect(await shown()).toEqual([expected, expected === 'ok' ? '1' : '0'])
+    await outbox.recordSent(message, nowMs)
+    expect(await shown()).toEqual(['ok', '1'])
   })
 
   it('never leak a secret to responses, the database or the log', async () => {

@@ -298,6 +298,8 @@ describe('the outbox', () => {
     const [, third] = await outbox.waiting('hook', 10)
     if (third !== undefined) await outbox.recordSent(third, startMs)
     expect(await waiting()).toEqual(['a1', 'b1'])
-    expect(await record.reader.outboxCounts()).toEqual([{ channelId: 'hook', waiting: 4, rejected: 0, failed: 0 }])
+    expect(await record.reader.outboxCounts()).toEqual([
+      { channelId: 'hook', waiting: 4, rejected: 0, retried: 2, failed: 0 },
+    ])
   })
 })

@@ -93,8 +93,7 @@ export function lastSentText({ health }: Channel, nowMs: number): string {
 
 export function deliveryProblemText({ health }: Channel, nowMs: number): string {
   const parts = []
-  const hasError = health.state === 'failing' || health.rejected > 0
-  if (hasError && health.lastError !== null) parts.push(health.lastError.replace(/\.$/, ''))
+  if (health.state === 'failing' && health.lastError !== null) parts.push(health.lastError.replace(/\.$/, ''))
   if (health.rejected > 0) parts.push(`${plural(health.rejected, 'message')} not accepted yet`)
   if (health.waiting > health.rejected) parts.push(`${plural(health.waiting - health.rejected, 'message')} queued`)
   const nextMs = health.nextTryAt === null ? 0 : Date.parse(health.nextTryAt) - nowMs

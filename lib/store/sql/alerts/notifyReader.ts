@@ -11,6 +11,7 @@ export function createNotifyReader(statements: Statements): Omit<NotifyReader, k
           channelId: text,
           waiting: countOf('ended_ms IS NULL'),
           rejected: countOf("state = 'rejected'"),
+          retried: countOf("state = 'waiting' AND attempts > 0"),
           failed: countOf("state = 'failed'"),
         })
         .from("notification WHERE state <> 'sent' GROUP BY channel_id")

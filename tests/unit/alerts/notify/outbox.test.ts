@@ -74,7 +74,9 @@ describe('the outbox', () => {
     await fixture.clock.advance(24 * 60 * minuteMs)
     fixture.start()
     await fixture.clock.advance(2 * minuteMs)
-    expect(await fixture.reader.outboxCounts()).toEqual([{ channelId: 'hook', waiting: 1, rejected: 1, failed: 0 }])
+    expect(await fixture.reader.outboxCounts()).toEqual([
+      { channelId: 'hook', waiting: 1, rejected: 1, retried: 0, failed: 0 },
+    ])
     expect(await fixture.reader.notifiedOf(['old'])).toMatchObject([{ channelId: 'hook', state: 'failed' }])
     fixture.responders.delete('hook')
     await fixture.alert('new', 'firing')
