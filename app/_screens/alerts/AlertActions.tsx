@@ -8,6 +8,7 @@ import type { Alert, AlertRule } from '@/lib/contract'
 import { causeHref, hiddenRuleName, leaderChangeHref, ruleHref, screenHref, silenceHref } from '@/lib/contract/plain'
 import { AcknowledgeForm } from './AcknowledgeForm'
 import { acknowledgementText, groupDeliveryText } from './deliveryText'
+import { labelsToSilence } from './silences/silenceDraft'
 
 interface AlertActionsProps {
   readonly alerts: readonly Alert[]
@@ -26,11 +27,7 @@ export function AlertActions({ alerts, onAcknowledge, children }: AlertActionsPr
   if (first === undefined) return null
   const open = alerts.filter(({ endsAt }) => endsAt === null)
   const unacknowledged = open.filter(({ acknowledged }) => acknowledged === null)
-  const rule = first.rule === hiddenRuleName ? {} : { alertname: first.rule }
-  // A silence outlasts the replacement of its member, unless only the ID tells that member from another.
-  const { member_id: _, ...withoutId } = first.labels
-  const own = first.annotations.member_display_name === undefined ? withoutId : first.labels
-  const labels = { ...rule, cluster: first.cluster, ...(alerts.length === 1 ? own : {}) }
+  const labels = labelsToSilence(first, alerts.length)
   // A few alerts say nothing about the delivery of the others.
   const isPartial = alerts.some(({ similar }) => similar !== undefined)
   const acknowledgement = isPartial ? null : acknowledgementText(alerts, nowMs)

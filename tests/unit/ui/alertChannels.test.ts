@@ -20,11 +20,13 @@ import {
   bodyOf as bodyOfSilence,
   draftOf as draftOfSilence,
   labelsOfParam,
+  labelsToSilence,
   matchersText,
   newSilence,
   silenceScopes,
 } from '@/app/_screens/alerts/silences/silenceDraft'
 import { errorForField } from '@/app/_ui/FormParts'
+import { compileMatchers } from '@/lib/alerts/rules/labelMatch'
 import { type Channel, channelInput, type Silence, silenceInput } from '@/lib/contract'
 
 const nowMs = Date.parse('2026-11-28T12:00:00.000Z')
@@ -132,9 +134,9 @@ describe('a channel in the list', () => {
       'a.example refuses, 2 messages queued, retry in 9 s, 1 message dropped',
     ],
     [
-      'working, but has rejected a message',
-      channel({}, { state: 'ok', lastError: 'a.example returned HTTP 413.', waiting: 3, rejected: 1 }),
-      'Reached',
+      'reached, but has rejected a message',
+      channel({}, { state: 'failing', lastError: 'a.example returned HTTP 413.', waiting: 3, rejected: 1 }),
+      'Failing',
       'a.example returned HTTP 413, 1 message not accepted yet, 2 messages queued',
     ],
   ])('shows the state when it is %s', (_what, one, label, problemText) => {
@@ -218,6 +220,22 @@ describe('a silence', () => {
   ])('offers its scopes for the labels %j', (labels, expected) => {
     const scopes = silenceScopes(labels, 'prod', 'Chosen')
     expect(Object.fromEntries(scopes.map(({ label, matchers }) => [label, matchersText(matchers)]))).toEqual(expected)
+  })
+
+  it("covers the next change of an alert's key, and no other key", () => {
+    const alert = { rule: 'Flags', cluster: 'prod', labels: { key: '/flags/a', revision: '41' }, annotations: {} }
+    const matches = compileMatchers(newSilence(labelsToSilence(alert, 1)).matchers)
+    const next = (key: string) => ({ alertname: 'Flags', cluster: 'prod', key, revision: '42' })
+    expect([matches(next('/flags/a')), matches(next('/flags/b'))]).toEqual([true, false])
+  })
+
+  it.each([
+    [1, {}, { member: 'a' }],
+    [1, { member_display_name: 'a@host' }, { member: 'a', member_id: '1f' }],
+    [2, {}, {}],
+  ])('names the member of %i alerts with %j as %j', (count, annotations, own) => {
+    const alert = { rule: 'etcdNoLeader', cluster: 'prod', labels: { member: 'a', member_id: '1f' }, annotations }
+    expect(labelsToSilence(alert, count)).toEqual({ alertname: 'etcdNoLeader', cluster: 'prod', ...own })
   })
 
   it('matches the labels of an alert, except for empty ones', () => {

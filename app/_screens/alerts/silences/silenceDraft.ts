@@ -1,6 +1,7 @@
 import type { Input } from '@/app/_client/api'
 import { emptyTimeField, type TimeField, timeFieldOf } from '@/app/_client/timeField'
-import type { LabelMatcher, Silence, WeeklyPeriod } from '@/lib/contract'
+import type { Alert, LabelMatcher, Silence, WeeklyPeriod } from '@/lib/contract'
+import { hiddenRuleName } from '@/lib/contract/plain'
 import { dayMs } from '@/lib/core/time/lengths'
 
 export const silenceDurations = ['1h', '4h', '1d', '1w'] as const
@@ -28,6 +29,19 @@ export function newSilence(labels: Readonly<Record<string, string>>): SilenceDra
     lasts: '1h',
     until: emptyTimeField,
   }
+}
+
+/**
+ * Returns the labels for a silence of `count` alerts of one rule. Those of a single alert name its subject, and omit what
+ * differs the next time: the revision of a change, and the ID of a member, unless only that tells it from another.
+ */
+export function labelsToSilence(
+  { rule, cluster, labels, annotations }: Pick<Alert, 'rule' | 'cluster' | 'labels' | 'annotations'>,
+  count: number,
+): Record<string, string> {
+  const passing = annotations.member_display_name === undefined ? ['revision', 'member_id'] : ['revision']
+  const own = count === 1 ? Object.entries(labels).filter(([name]) => !passing.includes(name)) : []
+  return { ...(rule !== hiddenRuleName && { alertname: rule }), cluster, ...Object.fromEntries(own) }
 }
 
 export interface SilenceScope {
