@@ -12,6 +12,8 @@ export type Outcome = Pick<CheckResult, 'status' | 'details' | 'fix'>
 export interface Check extends Pick<CheckResult, 'id' | 'topic' | 'title' | 'why' | 'source'> {
   /** True if the API server's data can be enough. Other checks are not run while no member is known. */
   readonly worksWithoutMembers?: true | ((facts: Facts) => boolean)
+  /** True if it compares the version with what is known of etcd's releases. It cannot pass once that is outdated. */
+  readonly reliesOnReleases?: true
   /** Returns null if the check does not apply to this cluster. */
   run(facts: Facts): Outcome | null
 }

@@ -1,8 +1,9 @@
+import { durableDefragmentation, isRelease } from '../core/cluster/etcdReleases'
 import { compareVersions, hasFix } from '../core/cluster/serverVersion'
 
 /**
  * Known etcd bugs that affect data, upgrades, reads, watches or access control. `fixedIn` lists one release per minor
- * version, from etcd's changelogs. Update `lib/core/cluster/knownBugsDate.ts` after checking the list against them.
+ * version, from etcd's changelogs. Update `lib/core/cluster/etcdReleases.ts` after checking the list against them.
  */
 interface ServerBug {
   readonly title: string
@@ -31,6 +32,13 @@ const serverBugs: readonly ServerBug[] = [
     title: 'A defragmentation that overlaps with a snapshot from the leader may corrupt a member',
     meaning: 'Until the upgrade, defragment only members that have caught up, one at a time.',
     fixedIn: ['3.4.38', '3.5.23', '3.6.5'],
+    losesData: true,
+  },
+  {
+    title: 'A power failure after a defragmentation may lose writes',
+    meaning:
+      'The member can start from its old file, which lacks the later writes. Until the upgrade, run `sync` on its host after each defragmentation.',
+    fixedIn: durableDefragmentation,
     losesData: true,
   },
   {
@@ -99,6 +107,24 @@ const serverBugs: readonly ServerBug[] = [
     fixedIn: ['3.6.4'],
   },
   {
+    title: 'A power failure may discard a snapshot that a member has just received',
+    meaning: 'The member may then be unable to start, and has to be replaced. The other members keep their data.',
+    fixedIn: ['3.5.35', '3.6.15', '3.7.2'],
+  },
+  {
+    title: 'A start with --force-new-cluster after a crash may leave a member unable to start',
+    meaning: 'Every later start fails too. Copy the data directory before you use that flag.',
+    since: '3.5.22',
+    fixedIn: ['3.5.36', '3.6.17', '3.7.4'],
+  },
+  {
+    title: 'A member may fail to start if its WAL has entries from 3.5',
+    meaning:
+      'Affects clusters that were recently upgraded from 3.5 through 3.6. Upgrade directly to a release with the fix.',
+    since: '3.7.0',
+    fixedIn: ['3.7.4'],
+  },
+  {
     title: 'Unfinished TLS handshakes may exhaust a member (GHSA-6vch-q96h-7gc3)',
     meaning:
       'Anyone who can connect to a TLS port can cause an outage, also of Kubernetes. Let a firewall admit only known hosts.',
@@ -131,6 +157,11 @@ const serverBugs: readonly ServerBug[] = [
     fixedIn: ['3.4.42', '3.5.28', '3.6.9'],
   },
   {
+    title: 'A leader that was removed may serve a stale read',
+    meaning: 'Move the leadership to another member before you remove the leader.',
+    fixedIn: ['3.5.36'],
+  },
+  {
     title: 'Progress or events out of order on watchers that catch up',
     meaning:
       'A client that resumes from such a progress notification skips events. etcdscope does not request them from this version.',
@@ -151,6 +182,12 @@ const serverBugs: readonly ServerBug[] = [
     meaning:
       'Affects applications that use leases for locks or leader election. A client may believe that it still holds a lock.',
     fixedIn: ['3.4.38', '3.5.23', '3.6.5'],
+  },
+  {
+    title: 'An alarm turns off authorization',
+    meaning:
+      'Affects clusters that rely on etcd authentication. Once NOSPACE or CORRUPT is raised, any user can disable authentication.',
+    fixedIn: ['3.5.36'],
   },
   {
     title: 'Several APIs skip authorization (CVE-2026-33413)',
@@ -179,6 +216,12 @@ const serverBugs: readonly ServerBug[] = [
       'A user who may read one key may watch all keys that follow it. Only clusters with authentication enabled are affected.',
     fixedIn: ['3.5.33', '3.6.14', '3.7.1'],
   },
+  {
+    title: 'A read with an empty range end may ignore permissions',
+    meaning:
+      'With a crafted request, a user who may read one key can read all keys that follow it. Only clusters with authentication enabled are affected.',
+    fixedIn: ['3.5.37', '3.6.18', '3.7.5'],
+  },
 ]
 
 export interface KnownBug {
@@ -206,7 +249,7 @@ export function knownBugs(version: string): readonly KnownBug[] {
 }
 
 function bugsOf(version: string): readonly KnownBug[] {
-  if (!/^\d+\.\d+\.\d+/.test(version)) return []
+  if (!isRelease(version)) return []
   const line = version.split('.').slice(0, 2).join('.')
   return serverBugs
     .filter(({ since, fixedIn }) => !hasFix(version, fixedIn) && compareVersions(version, since ?? '0') >= 0)

@@ -1,4 +1,5 @@
 import type { CheckResult, DoctorReport } from '../contract'
+import { outdatedReason } from '../core/cluster/etcdReleases'
 import { timeOf } from '../core/time/instant'
 import { stepsInCluster } from '../format/clusterCommands'
 import { type Check, unknown } from './check'
@@ -68,10 +69,15 @@ const lackOfMembers = {
   files: 'The files describe no member.',
 }
 
-export function runChecks(facts: Facts): DoctorReport {
-  const items = checks.flatMap(({ run, worksWithoutMembers, ...check }) => {
+/** `todayMs` differs from the time of the facts if they come from old files. */
+export function runChecks(facts: Facts, todayMs = facts.nowMs): DoctorReport {
+  const versions = facts.members.flatMap(({ version }) => version ?? [])
+  const outdated = outdatedReason(versions, todayMs)
+  const items = checks.flatMap(({ run, worksWithoutMembers, reliesOnReleases, ...check }) => {
     const canRun = facts.members.length > 0 || worksWithoutMembers === true || worksWithoutMembers?.(facts)
-    const outcome = canRun ? run(facts) : unknown(lackOfMembers[facts.origin])
+    const found = canRun ? run(facts) : unknown(lackOfMembers[facts.origin])
+    const isUnfounded = reliesOnReleases && outdated !== null && found?.status === 'passed'
+    const outcome = isUnfounded ? unknown(`${outdated} Update etcdscope, or read ${check.source}`) : found
     return outcome === null
       ? []
       : { ...check, ...outcome, fix: stepsInCluster(outcome.fix, facts.commandTarget?.cluster) }

@@ -1,4 +1,5 @@
 import type { Cluster, RecoveryStep } from '../contract/plain'
+import { defragmentWarning } from './defragmentWarning'
 import {
   type Addressed,
   etcdctlCommand,
@@ -94,10 +95,14 @@ export function cautionSteps(members: readonly Voter[]): Step[] {
 
 /** Defragments one member at a time, and the leader last. */
 export function defragment(
-  targets: readonly (Addressed & { readonly isLeader?: boolean | undefined })[],
+  targets: readonly (Addressed & {
+    readonly isLeader?: boolean | undefined
+    readonly version?: string | null | undefined
+  })[],
   { distribution, members }: Installed,
 ): Step[] {
-  return targets
+  const warning = defragmentWarning(targets.map(({ version }) => version))
+  const steps = targets
     .toSorted((a, b) => Number(a.isLeader ?? false) - Number(b.isLeader ?? false))
     .map((member) => {
       const name = member.isLeader && targets.length > 1 ? `the leader, ${shownName(member)}, last` : shownName(member)
@@ -111,4 +116,5 @@ export function defragment(
           : ''
       return step(`${text}${where}`, etcdctlCommand([member], longTimeout, 'defrag'), change)
     })
+  return warning === null ? steps : [step(warning), ...steps]
 }

@@ -99,7 +99,7 @@ export async function analyzeFiles(paths: readonly string[], options: Options) {
     )
     const withoutLog = members.flatMap(({ name, events }) => (events.length === 0 ? name : []))
     const endMs = span?.toMs ?? clock.nowMs()
-    const checks = await fileChecks(members, unidentified, endMs, (some) =>
+    const checks = await fileChecks(members, unidentified, endMs, clock.nowMs(), (some) =>
       withMeasurements(reader, cluster, some, endMs, 'in the last hour of the files'),
     )
     const input = {

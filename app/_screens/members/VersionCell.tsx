@@ -4,21 +4,22 @@ import { Popover } from 'radix-ui'
 import { plural } from '@/app/_client/format'
 import { Status, StatusMark } from '@/app/_ui/StatusMark'
 import type { Member } from '@/lib/contract'
-import { knownBugsDate } from '@/lib/core/cluster/knownBugsDate'
+import { outdatedReason, reviewDate } from '@/lib/core/cluster/etcdReleases'
 import { memberName } from '@/lib/core/cluster/memberName'
 import { needsPatch } from '@/lib/core/cluster/serverVersion'
 import { isSimulated } from '@/lib/core/cluster/simulatedEtcd'
 
 /** Shows a member's version, with a popover that lists its known bugs. Data loss bugs come first. */
-export function VersionCell({ member }: { member: Member }) {
+export function VersionCell({ member, nowMs }: { member: Member; nowMs: number }) {
   const { version, knownBugs } = member
   if (version === null) return <span className="dim">unknown</span>
   if (isSimulated(version)) return <span title={version}>simulated</span>
   if (knownBugs.length === 0) {
+    const outdated = outdatedReason([version], nowMs)
     return (
       <>
         {version}
-        <small title={`As of ${knownBugsDate}`}>no known bug</small>
+        <small title={outdated ?? `As of ${reviewDate}`}>{outdated === null ? 'no known bug' : 'bugs unknown'}</small>
       </>
     )
   }
@@ -45,7 +46,7 @@ export function VersionCell({ member }: { member: Member }) {
           aria-label="Known bugs"
         >
           <h3>
-            Known bugs in etcd {version}, as of {knownBugsDate} <span>fixed in</span>
+            Known bugs in etcd {version}, as of {reviewDate} <span>fixed in</span>
           </h3>
           <ul>
             {knownBugs.map((bug) => (

@@ -138,7 +138,7 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
         member.version === null ? (
           <LastKnown value={factsOfSilent(member)?.version} />
         ) : (
-          <VersionCell member={member} />
+          <VersionCell member={member} nowMs={nowMs} />
         ),
     },
     {

@@ -55,8 +55,8 @@ interface Texts extends Runbook {
   readonly description: string
   /** Set if the first mitigation is right only after a diagnosis. A message then advises the first diagnosis. */
   readonly checksFirst?: true
-  /** Set if the step of a message pauses or stops a member. It is then checked against the present fault tolerance. */
-  readonly pausesMember?: true
+  /** Set if the step of a message defragments a member. It is then checked against the fault tolerance and the version. */
+  readonly defragments?: true
   /** Another rule that measures the same. The alerts of both share a notification, so that they page once. */
   readonly notifiesWith?: string
 }
@@ -65,7 +65,7 @@ export interface BuiltInRule {
   readonly rule: AlertRuleInput
   readonly runbook: Runbook
   readonly nextStep: string | undefined
-  readonly pausesMember: boolean
+  readonly defragments: boolean
   readonly notifiesWith: string | undefined
 }
 
@@ -74,7 +74,7 @@ export function rule(
   measure: AlertMeasure,
   comparison: AlertRuleInput['comparison'],
   thresholds: readonly Threshold[],
-  { summary, description, checksFirst, pausesMember, notifiesWith, ...texts }: Texts,
+  { summary, description, checksFirst, defragments, notifiesWith, ...texts }: Texts,
   overrides: Partial<Pick<AlertRuleInput, 'enabled' | 'missingData' | 'groupBy'>> = {},
 ): BuiltInRule {
   const runbook = {
@@ -106,7 +106,7 @@ export function rule(
     rule: input,
     runbook,
     nextStep: (checksFirst ? runbook.diagnosis : runbook.mitigation)[0],
-    pausesMember: pausesMember === true,
+    defragments: defragments === true,
     notifiesWith,
   }
 }

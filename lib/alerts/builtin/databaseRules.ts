@@ -122,7 +122,7 @@ export const databaseRules: readonly BuiltInRule[] = [
       description: 'The rest of the file is free pages, which count toward the quota.',
       meaning: 'Much of the database file is free pages. Databases with 100 MiB or less in use are ignored.',
       impact: 'The file uses more disk space and more of the quota than the data needs.',
-      pausesMember: true,
+      defragments: true,
       diagnosis: ['Compare the total size with the size in use on Members.'],
       mitigation: [
         `Run \`${etcdctlAtMember} defrag\` on one member at a time, the leader last. A member does not serve requests while it is being defragmented.`,

@@ -176,7 +176,7 @@ export const performanceRules: readonly BuiltInRule[] = [
         'Check WAL fsync latency on Members. If it is high too, the disk is the cause.',
         'Otherwise, look for large values on Revisions, and for a fragmented database after many deletions.',
       ],
-      pausesMember: true,
+      defragments: true,
       mitigation: ['Move etcd to a faster disk, or defragment the member if much of its database is unused.'],
     },
   ),

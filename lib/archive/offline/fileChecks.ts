@@ -15,13 +15,11 @@ type Measure = (members: readonly MemberFacts[]) => Promise<MemberFacts[]>
 const gravity: Record<CheckResult['status'], number> = { failed: 2, warning: 1, unknown: 0, passed: 0 }
 
 /** `others` belong to no known member. They can be endpoints, alarms, metrics or configurations. */
-export async function fileChecks(members: Joined, others: Joined, nowMs: number, measure: Measure) {
+export async function fileChecks(members: Joined, others: Joined, nowMs: number, todayMs: number, measure: Measure) {
   async function check(facts: Facts): Promise<DoctorReport> {
     const measured = await measure(facts.members)
-    return runChecks({
-      ...facts,
-      members: facts.members.map((one, at) => ({ ...one, ...withoutUnknown(measured[at] ?? {}) })),
-    })
+    const known = facts.members.map((one, at) => ({ ...one, ...withoutUnknown(measured[at] ?? {}) }))
+    return runChecks({ ...facts, members: known }, todayMs)
   }
   const unmatched = others.filter(({ scrape, config, startError }) => scrape ?? config ?? startError)
   const report = await check(fileFacts(members, others, nowMs))

@@ -205,7 +205,7 @@ export const cluster = z.object({
         caution: z
           .string()
           .nullable()
-          .describe('What must precede a pause of the member, if the cluster has none to spare.'),
+          .describe('What to heed first, if the cluster has no member to spare or the version has a bug.'),
       })
       .optional()
       .describe("Present if free pages are more than half of a healthy member's large file."),

@@ -69,6 +69,7 @@ export const nextUpgrade: Check = {
   title: 'Next minor version',
   why: 'This matters only for an upgrade. etcd refuses to start with a flag that it has removed, and earlier patch releases can break a rolling upgrade.',
   source: `${etcdDocs}/upgrades/upgrading-etcd/`,
+  reliesOnReleases: true,
   run(facts) {
     const [oldest] = facts.members.flatMap(({ version }) => version ?? []).sort(compareVersions)
     if (oldest === undefined) {

@@ -1,4 +1,4 @@
-import { knownBugsDate } from '../../core/cluster/knownBugsDate'
+import { reviewDate } from '../../core/cluster/etcdReleases'
 import { compareVersions, minorVersion, needsPatch } from '../../core/cluster/serverVersion'
 import { plural } from '../../format/units'
 import { byValue, type Check, distributionOf, failed, lackOfMetrics, namesOf, passedIfSeen, warning } from '../check'
@@ -12,6 +12,7 @@ export const versionBugs: Check = {
   title: 'Known bugs',
   why: 'A patch release fixes them, and needs no change of the configuration.',
   source: 'https://github.com/etcd-io/etcd/tree/main/CHANGELOG',
+  reliesOnReleases: true,
   run(facts) {
     const { name, bundlesEtcd } = distributionOf(facts)
     const affected = byValue(facts.members, ({ version }) => version).flatMap(({ value: version, members }) => {
@@ -47,7 +48,7 @@ export const versionBugs: Check = {
           ? [`Also read the release notes of ${name}. etcd's version does not show a backported fix.`]
           : []),
       )
-    const details = `No patch release fixes a known bug of this version, as of ${knownBugsDate}.`
+    const details = `No patch release fixes a known bug of this version, as of ${reviewDate}.`
     return passedIfSeen(facts, ({ version }) => version !== undefined, lackOfMetrics(facts), details)
   },
 }

@@ -2,10 +2,12 @@ import { limits } from '../../core/cluster/limits'
 import { listText } from '../../core/text/listText'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { etcdctlAtMember } from '../../format/clusterCommands'
+import { defragmentWarning } from '../../format/defragmentWarning'
 import { formatBytes } from '../../format/units'
 import { differencesOf } from '../differences'
 import { type Detector, metricClue } from '../finding'
 import { episodesWhere } from '../timeline/episodes'
+import { settingsOf } from '../timeline/memberSettings'
 import { stepMs } from '../timeline/sampleGrid'
 import { highest, lowest, type Timeline } from '../timeline/timeline'
 
@@ -64,14 +66,16 @@ export const quotaExceeded: Detector = {
         ({ member, advice }) => (advice === null ? [] : member),
       )
       const members = lowered.length > 0 ? lowered : episode.members
+      const versions = timeline.members.map((member) => settingsOf(timeline, member).get('version')?.at(-1)?.text)
+      const byHand = `${defragmentAndDisarm} ${defragmentWarning(versions) ?? ''}`.trim()
       const repair = isFragmented
         ? ([
             `${followProcedure}: back up, compact, defragment one member at a time, and disarm.`,
-            `Without a recorded cluster, save a backup. Then ${defragmentAndDisarm}`,
+            `Without a recorded cluster, save a backup. Then ${byHand}`,
           ] as const)
         : ([
             `${followProcedure}: back up, compact, defragment one member at a time, and disarm. Delete no keys yet.`,
-            `Without a recorded cluster, save a backup and compact the history. Then ${defragmentAndDisarm} You can also raise \`--quota-backend-bytes\` on all members if their disks and memory allow it. Delete keys only if neither makes room.`,
+            `Without a recorded cluster, save a backup and compact the history. Then ${byHand} You can also raise \`--quota-backend-bytes\` on all members if their disks and memory allow it. Delete keys only if neither makes room.`,
           ] as const)
       return {
         ...episode,

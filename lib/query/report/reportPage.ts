@@ -8,6 +8,7 @@ import type {
   Member,
   Summary,
 } from '../../contract'
+import { outdatedReason } from '../../core/cluster/etcdReleases'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { changedMembersOf, changedSeriesNote, changedSeriesOf, changeText } from '../../format/changedSeries'
 import {
@@ -110,7 +111,7 @@ ${table(
     ...(input
       ? []
       : [
-          version === null
+          version === null || (!knownBugs.some(({ losesData }) => losesData) && outdatedReason([version], data.nowMs))
             ? 'unknown'
             : knownBugs
                 .filter(({ losesData }) => losesData)

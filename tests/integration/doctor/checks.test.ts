@@ -80,7 +80,7 @@ it('finds unequal and unsafe settings from one endpoint, directly and in the log
   const home = path.join(etcd.folder, 'home')
   mkdirSync(home)
   const { code, out, checks, report } = await runDoctor(['--endpoints', etcd.endpoints[0]], { HOME: home })
-  expect([code, idsWith(report, 'failed')]).toEqual([1, ['unsafe-flags']])
+  expect([code, idsWith(report, 'failed')]).toEqual([1, ['unsafe-flags', 'known-bugs']])
   expect(checks['unsafe-flags'].text).toMatch(/^--unsafe-no-fsync was set at the last start of m1\./)
   expect(checks['equal-settings'].details).toEqual([
     '--quota-backend-bytes is 2 GiB on m1 and m2, but 9 GiB on m3.',

@@ -7,6 +7,9 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { analyze as command } from '@/lib/cli/commands/analyze'
 import { parseCommandLine } from '@/lib/cli/parseCommandLine'
+import { systemClock } from '@/lib/core/clock'
+import { reviewDate } from '@/lib/core/cluster/etcdReleases'
+import { dayMs } from '@/lib/core/time/lengths'
 import { reportPage } from '@/lib/query/report/reportPage'
 import { checksOf } from '../../support/product/runDoctor'
 import { temporaryFolder } from '../store/testDatabase'
@@ -125,10 +128,23 @@ it('reads a must-gather as a directory and as an archive', async () => {
       '3.6 will ignore ETCD_PROXY_DIAL_TIMEOUT, which is set on master-0.',
     ])
     expect(data.input.files.filter(({ isRead }) => !isRead)).toHaveLength(1)
-    expect(reportPage(data)).toMatch(/Warning: Known bugs.*etcd 3.5.30.*&#60;b&#62;notes/s)
+    expect(reportPage(data)).toMatch(/Failed: Known bugs.*etcd 3.5.30.*&#60;b&#62;notes/s)
   }
   expect(reportPage(await analyze(archive, { mask: true }))).not.toMatch(/master-0|127\.0|notes/)
 })
+
+it.each([
+  [90, 'passed'],
+  [91, 'unknown'],
+])(
+  'judges a version %i days after the review of the releases as %s, however old the files are',
+  async (days, status) => {
+    const now = vi.spyOn(systemClock, 'nowMs').mockReturnValue(Date.parse(reviewDate) + days * dayMs)
+    onTestFinished(() => now.mockRestore())
+    const data = await analyze(saved({ 'm0.log': recording('killed-member-1').logs.m0.replaceAll('3.5.30', '3.5.37') }))
+    expect(checksOf(data.input.checks)['known-bugs'].status).toBe(status)
+  },
+)
 
 it('lists expensive requests, masks them on request and shows no secrets', async () => {
   const page = async (mask: boolean) => reportPage(await analyze(fixture('logs/3.5-lists.log.gz'), { mask }))

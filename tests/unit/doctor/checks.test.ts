@@ -134,10 +134,14 @@ it.each([
 })
 
 it.each([
-  ['3.5.8', 'failed', 'Update a to 3.5.33 or later, one at a time.'],
-  ['3.5.30', 'warning', 'Update a to 3.5.33 or later, one at a time.'],
+  ['3.5.8', 'failed', 'Update a to 3.5.37 or later, one at a time.'],
+  ['3.5.36', 'failed', 'Update a to 3.5.37 or later, one at a time.'],
+  ['3.6.14', 'failed', 'Update a to 3.6.18 or later, one at a time.'],
+  ['3.7.1', 'failed', 'Update a to 3.7.5 or later, one at a time.'],
   ['3.5.33-simulated', 'passed', undefined],
-  ['3.6.14', 'passed', undefined],
+  ['3.5.37', 'passed', undefined],
+  ['3.6.18', 'passed', undefined],
+  ['3.7.5', 'passed', undefined],
 ])('judges the bugs of %s as %s', (version, status, advice) => {
   const result = resultsOf([member('a', { version })])['known-bugs']
   expect([result.status, result.fix[0]?.text]).toEqual([status, advice])

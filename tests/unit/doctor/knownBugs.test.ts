@@ -8,6 +8,7 @@ describe('knownBugs', () => {
       .filter((bug) => bug.losesData === losing)
       .map((bug) => `${bug.title.split(' ').slice(0, 4).join(' ')} → ${bug.fixedIn}`)
 
+  const powerFailure = (fixedIn: string) => `A power failure after → ${fixedIn}`
   const transaction = 'A transaction that reads → 3.7.0'
 
   it.each<[string, string[]]>([
@@ -15,17 +16,19 @@ describe('knownBugs', () => {
       '3.4.23',
       [
         'A defragmentation that overlaps → 3.4.38',
+        powerFailure('3.5.37'),
         'The revision may decrease → 3.4.32',
         'A former leader may → 3.4.31',
         transaction,
       ],
     ],
-    ['3.4.38', [transaction]],
+    ['3.4.38', [powerFailure('3.5.37'), transaction]],
     [
       '3.5.2',
       [
         'A member that is → 3.5.3',
         'A defragmentation that overlaps → 3.5.23',
+        powerFailure('3.5.37'),
         'The revision may decrease → 3.5.14',
         'A member that crashes → 3.5.6',
         'A write transaction that → 3.5.17',
@@ -35,12 +38,16 @@ describe('knownBugs', () => {
         transaction,
       ],
     ],
-    ['3.5.22', ['A defragmentation that overlaps → 3.5.23', transaction]],
-    ['3.5.23', [transaction]],
-    ['3.6.4', ['A defragmentation that overlaps → 3.6.5', transaction]],
-    ['3.6.5', [transaction]],
-    ['3.6.14', [transaction]],
-    ['3.7.0', []],
+    ['3.5.22', ['A defragmentation that overlaps → 3.5.23', powerFailure('3.5.37'), transaction]],
+    ['3.5.23', [powerFailure('3.5.37'), transaction]],
+    ['3.5.37', [transaction]],
+    ['3.6.4', ['A defragmentation that overlaps → 3.6.5', powerFailure('3.6.18'), transaction]],
+    ['3.6.5', [powerFailure('3.6.18'), transaction]],
+    ['3.6.17', [powerFailure('3.6.18'), transaction]],
+    ['3.6.18', [transaction]],
+    ['3.7.4', [powerFailure('3.7.5')]],
+    ['3.7.5', []],
+    ['3.5.33-simulated', []],
   ])('lists the data loss bugs of %s, most severe first: %j', (version, expected) => {
     expect(titles(version, true)).toEqual(expected)
     const order = knownBugs(version).map((bug) => bug.losesData)
@@ -48,15 +55,55 @@ describe('knownBugs', () => {
   })
 
   it.each<[string, string[]]>([
-    ['3.4.42', ['3.5.0', '3.5.26', '3.5.33', '3.5.31', '3.4.44', '3.5.32', '3.5.33']],
-    ['3.5.25', ['3.5.26', '3.5.33', '3.5.31', '3.5.28', '3.5.28', '3.5.28', '3.5.30', '3.5.32', '3.5.33']],
-    ['3.5.30', ['3.5.33', '3.5.31', '3.5.32', '3.5.33']],
-    ['3.6.4', ['3.6.14', '3.6.12', '3.6.9', '3.6.5', '3.6.9', '3.6.9', '3.6.11', '3.6.13', '3.6.14']],
-    ['3.5.33', []],
-    ['3.6.13', ['3.6.14', '3.6.14']],
-    ['3.6.14', []],
-    ['3.7.0', ['3.7.1', '3.7.1']],
-    ['3.7.1', []],
+    [
+      '3.4.42',
+      ['3.5.0', '3.5.26', '3.5.35', '3.5.33', '3.5.31', '3.5.36', '3.5.36', '3.4.44', '3.5.32', '3.5.33', '3.5.37'],
+    ],
+    [
+      '3.5.25',
+      [
+        '3.5.26',
+        '3.5.35',
+        '3.5.36',
+        '3.5.33',
+        '3.5.31',
+        '3.5.28',
+        '3.5.36',
+        '3.5.36',
+        '3.5.28',
+        '3.5.28',
+        '3.5.30',
+        '3.5.32',
+        '3.5.33',
+        '3.5.37',
+      ],
+    ],
+    ['3.5.30', ['3.5.35', '3.5.36', '3.5.33', '3.5.31', '3.5.36', '3.5.36', '3.5.32', '3.5.33', '3.5.37']],
+    [
+      '3.6.4',
+      [
+        '3.6.15',
+        '3.6.17',
+        '3.6.14',
+        '3.6.12',
+        '3.6.9',
+        '3.6.5',
+        '3.6.9',
+        '3.6.9',
+        '3.6.11',
+        '3.6.13',
+        '3.6.14',
+        '3.6.18',
+      ],
+    ],
+    ['3.5.33', ['3.5.35', '3.5.36', '3.5.36', '3.5.36', '3.5.37']],
+    ['3.5.37', []],
+    ['3.6.13', ['3.6.15', '3.6.17', '3.6.14', '3.6.14', '3.6.18']],
+    ['3.6.14', ['3.6.15', '3.6.17', '3.6.18']],
+    ['3.6.18', []],
+    ['3.7.0', ['3.7.2', '3.7.4', '3.7.4', '3.7.1', '3.7.1', '3.7.5']],
+    ['3.7.1', ['3.7.2', '3.7.4', '3.7.4', '3.7.5']],
+    ['3.7.5', []],
     ['3.8.0', []],
     ['', []],
     ['unknown', []],

@@ -5,7 +5,7 @@ import { quotaStatus } from '@/lib/format/clusterStatus'
 import { mostlyFreeOf } from '@/lib/history/members/mostlyFree'
 import { clusterOf, member, NOW_MS, threeMembers, unreachableMember } from '../ui/membersFixtures'
 
-const mostlyFree = { dbSizeBytes: 1_940, dbSizeInUseBytes: 116 }
+const mostlyFree = { dbSizeBytes: 1_940, dbSizeInUseBytes: 116, version: '3.5.37' }
 const fullAt = new Date(NOW_MS + 30_000).toISOString()
 
 const clusterWith = (members, forecast = {}) =>
@@ -20,6 +20,11 @@ it.each([
     'with a peer that is down',
     [member('a', mostlyFree), unreachableMember('c')],
     'First restore etcd-c, or pausing another member costs the quorum. Defragment etcd-a: 94% of its file is free',
+  ],
+  [
+    'whose version can lose writes afterwards',
+    [member('a', { ...mostlyFree, version: '3.6.17' }), member('c')],
+    'On etcd 3.6.17, a power failure soon after a defragmentation can lose writes, so run `sync` on the host after each one. Defragment etcd-a: 94% of its file is free',
   ],
   ['that is down', [{ ...unreachableMember('a'), ...mostlyFree }, member('c')], 'at 97% of its quota'],
   ['whose data differs', [member('a', { ...mostlyFree, agrees: false }), member('c')], 'at 97% of its quota'],
