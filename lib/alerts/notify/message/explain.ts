@@ -6,6 +6,7 @@ import { withVariableHint } from '../../../format/commandVariables'
 import { likelyCauseLabel, unhedgedTitle } from '../../../format/incident'
 import { factsHeading } from '../../../format/incidentFacts'
 import { classificationText, classificationTexts, leaderChangeWhen } from '../../../format/leaderChangeText'
+import { pauseCaution } from '../../../format/pauseCaution'
 import { formatBytes } from '../../../format/units'
 import { mainPrefix } from '../../../history/members/quota'
 import { causesOf } from '../../../incidents/elections/causesOf'
@@ -142,8 +143,10 @@ function withDefragmentStep(context: Context | null, { cluster, alert }: Explain
   // An alarm has the steps of its incident, and a user's rule has its own.
   const isAboutQuota = builtInNamed(alert.rule)?.nextStep === freeSpaceStep
   if (context === null || advice === null || !isAboutMember || !isAboutQuota) return context
+  const caution = pauseCaution(cluster.members)?.kind ?? null
   return {
     ...context,
+    state: { step: { faults: [], members: [], pausesMember: true, caution } },
     brief: {
       ...context.brief,
       next: withVariableHint(`${advice}. Run \`${etcdctlAtMember} defrag\` for that member.`),

@@ -1,4 +1,4 @@
-import { type Cluster, isChangeEvent } from '../../../contract'
+import { type Cluster, isChangeEvent, type Member } from '../../../contract'
 import type { FailureLog } from '../../../core/failureLog'
 import {
   clusterHealth,
@@ -9,8 +9,9 @@ import {
   quotaProblems,
   timeToQuota,
 } from '../../../format/clusterHealth'
+import { defragmentCaution } from '../../../format/defragmentWarning'
 import { unhedgedTitle } from '../../../format/incident'
-import { type PauseCaution, pauseCaution } from '../../../format/pauseCaution'
+import { pauseCaution } from '../../../format/pauseCaution'
 import { severityRank } from '../../../format/severity'
 import { clusterOf } from '../../../history/common/scope'
 import { clusterItem } from '../../../history/members/clusterItem'
@@ -99,15 +100,28 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const forecast = rule.annotations.summary === quotaFullSummary ? timeToQuota(cluster, nowMs) : null
     const summary = forecast && `${cluster.name}: database full in ${forecast.left}`
     if (!surroundings) return null
-    return { surroundings, brief, ...(summary && { summary, annotations: { ...alert.annotations, summary } }) }
+    const state = cause ? undefined : own?.state
+    return { surroundings, brief, ...(state && { state }), ...(summary && { summary, annotations: { ...alert.annotations, summary } }) }
   }
   const remainders = bestEffort<Awaited<ReturnType<typeof stillFiring>>>(
     failureLog,
     'cannot add what still fires to a notification',
   )
-  const cautions = bestEffort<PauseCaution | null>(failureLog, 'cannot check the fault tolerance for a step')
-  const cautionFor = ({ cluster }: NotifiedAlert) =>
-    cautions(cluster, async () => pauseCaution(presentOf(await reader.cluster(cluster), nowMs)?.members ?? []))
+  const memberLists = bestEffort<readonly Member[]>(failureLog, 'cannot check the fault tolerance for a step')
+  const membersOf = ({ cluster }: NotifiedAlert) =>
+    memberLists(cluster, async () => presentOf(await reader.cluster(cluster), nowMs)?.members ?? [])
+
+  /** Adds the step of the rule, unless the context has a better one. */
+  async function withStep(alert: NotifiedAlert): Promise<NotifiedAlert> {
+    if (!alert.firing || quotesHistory(alert)) return alert
+    const rule = await ruleOf(alert).catch(() => undefined)
+    const defragments = builtInNamed(alert.rule)?.defragments && !alert.isOver && !alert.brief?.next
+    if (!defragments) return { ...alert, brief: withRuleTexts(alert, rule, null) }
+    const members = (await membersOf(alert)) ?? []
+    const step = { faults: [], members: [], pausesMember: true, caution: pauseCaution(members)?.kind ?? null }
+    const brief = withRuleTexts(alert, rule, defragmentCaution(members, members))
+    return { ...alert, brief, state: { ...alert.state, step } }
+  }
 
   /** What has ended keeps the cause and the times that it was queued with. */
   function contextOf(alert: NotifiedAlert, cluster: Cluster, isUpdate: boolean, message: Message) {
@@ -132,17 +146,6 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
   return async (given, reason, message = { alerts: [given] }) => {
     const cluster = await clusters(given.cluster, async () => clusterItem(scope, await clusterOf(scope, given.cluster)))
     const rule = await ruleOf(given).catch(() => undefined)
-    const withStep = async (alert: NotifiedAlert): Promise<NotifiedAlert> => {
-      if (!alert.firing || quotesHistory(alert)) return alert
-      const pauses = builtInNamed(alert.rule)?.pausesMember && !alert.isOver
-      const caution = pauses ? await cautionFor(alert) : null
-      const step = { faults: [], members: [], pausesMember: true, caution: caution?.kind ?? null }
-      return {
-        ...alert,
-        brief: withRuleTexts(alert, rule, caution?.text ?? null),
-        ...(pauses && !alert.brief?.next && { state: { ...alert.state, step } }),
-      }
-    }
     // A message that was described before keeps its texts if nothing can be read now.
     if (cluster === null) return given.brief ? given : withStep(given)
     const context: Context | null = await contextOf(given, cluster, reason === 'updated', message)

@@ -162,10 +162,12 @@ describe('a notification', () => {
   })
 
   it.each([
-    [false, /^First restore m1, .* defrag/],
-    [true, /^Run .* defrag/],
-  ])('checks the fault tolerance for a step that pauses a member (m1 healthy: %s)', async (healthy, step) => {
+    [false, '3.5.37', /^First restore m1, .* defrag/],
+    [true, '3.5.37', /^Run .* defrag/],
+    [true, '3.5.36', /^On etcd 3.5.36, a power failure .* Run .* defrag/],
+  ])('guards the step to defragment (m1 healthy: %s, etcd %s)', async (healthy, version, step) => {
     const record = recordOf()
+    for (const member of record.clusters[0].snapshot.document.members) member.version = version
     record.clusters[0].snapshot.document.members[0].healthy = healthy
     expect((await withContext({ rule: 'etcdDatabaseHighFragmentationRatio' }, record)).brief.next).toMatch(step)
   })
@@ -382,7 +384,7 @@ describe('a notification', () => {
   })
 
   it.each([
-    ['m1', /^Defragment m1: 98% of its file is free\. Run `etcdctl .* defrag`/],
+    ['m1', /^On etcd 3.5.30, [^.]*\. Defragment m1: 98% of its file is free\. Run `etcdctl .* defrag`/],
     ['m2', /delete data/],
   ])('advises deleting data only if the file of %s is not mostly free', async (member, step) => {
     const sent = await withContext({ rule: 'etcdDatabaseQuotaLowSpace', labels: { member } }, recordOf({}, mib))
