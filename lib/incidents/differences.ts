@@ -11,7 +11,14 @@ import { baselineMs, type Timeline } from './timeline/timeline'
 
 /** Compares the members of a finding with their own past and with the other members, so that advice starts there. */
 
-const peerFaults: readonly CauseKind[] = ['link-cut', 'member-isolated', 'peer-latency', 'peer-tls', 'quorum-lost']
+const peerFaults: readonly CauseKind[] = [
+  'link-cut',
+  'member-isolated',
+  'member-rejoin',
+  'peer-latency',
+  'peer-tls',
+  'quorum-lost',
+]
 
 /** The causes that a setting can produce, however long ago it was set. */
 const produces: readonly (readonly [RegExp, readonly CauseKind[]])[] = [

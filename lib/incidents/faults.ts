@@ -37,8 +37,10 @@ const isWorking = ({ state }: MemberStateInterval) => state !== 'down' && state 
 
 const isAboutMembers = ({ kind, detector }: DetectorFinding) => kind !== 'quota-exceeded' && !detector.isClusterWide
 
+const loopKinds: readonly CauseKind[] = ['restart-loop', 'member-rejoin']
+
 /** Other causes also keep their incident open in case they return, but only a loop is a fault while its member works. */
-const lastsUntil = ({ kind, toMs, holdMs = 0 }: DetectorFinding) => toMs + (kind === 'restart-loop' ? holdMs : 0)
+const lastsUntil = ({ kind, toMs, holdMs = 0 }: DetectorFinding) => toMs + (loopKinds.includes(kind) ? holdMs : 0)
 
 /** A member that `known` lists as absent is followed until it works again, even if no finding names it any more. */
 export function faultsOf(

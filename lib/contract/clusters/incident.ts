@@ -10,6 +10,7 @@ export const causeKinds = [
   'peer-latency',
   'link-cut',
   'member-isolated',
+  'member-rejoin',
   'quorum-lost',
   'member-down',
   'member-crash',

@@ -26,6 +26,7 @@ import { massDeletion } from './massDeletion'
 import { memberCrash } from './memberCrash'
 import { downAfterRestart, memberDown } from './memberDown'
 import { memberIsolated } from './memberIsolated'
+import { memberRejoin } from './memberRejoin'
 import { memberStopped } from './memberStopped'
 import { clusterMismatch, membershipChange } from './membership'
 import { memoryGrowth } from './memoryGrowth'
@@ -75,6 +76,7 @@ export const detectorOf: Readonly<Record<Exclude<CauseKind, 'unknown'>, Detector
   'member-crash': memberCrash,
   'member-down': memberDown,
   'member-isolated': memberIsolated,
+  'member-rejoin': memberRejoin,
   'member-stopped': memberStopped,
   'memory-growth': memoryGrowth,
   'peer-latency': peerLatency,

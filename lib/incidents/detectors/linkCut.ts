@@ -21,7 +21,7 @@ export const linkCut: Detector = {
   electionCause: 'partition',
   explains: [lostLeader],
   quietWhen: { peerBytes: keepsItsRole, peerBytesOut: keepsItsRole },
-  effectOf: ['peer-tls', 'cpu-starvation', 'member-isolated', 'quorum-lost', 'fd-exhaustion'],
+  effectOf: ['peer-tls', 'cpu-starvation', 'member-isolated', 'member-rejoin', 'quorum-lost', 'fd-exhaustion'],
   detect: (timeline) =>
     [...cutsFromLeader(timeline), ...oneWayCuts(timeline), ...cutsBetweenFollowers(timeline)].map((cut) => {
       const line = networkErrorOf(timeline, cut, cut.members)

@@ -9,14 +9,14 @@ import { isOwnMismatch, linesIn, textOf } from '../timeline/logLines'
 import { leaderlessSpans, receivingPeers } from '../timeline/outages'
 import { raftTrafficBytes, stepMs } from '../timeline/sampleGrid'
 import { middle, type Timeline } from '../timeline/timeline'
-import { quorumLossesOf } from './quorumLost'
+import { leaderlessPeriodsOf } from './quorumLost'
 
 const minLeaderlessMs = 8_000
 
 /** Returns the periods in which a running member had no leader while the others had one. */
 export function exclusionsOf(timeline: Timeline) {
   return timeline.members.flatMap((member) =>
-    without(leaderlessSpans(timeline, member), quorumLossesOf(timeline)).flatMap((span) => {
+    without(leaderlessSpans(timeline, member), leaderlessPeriodsOf(timeline)).flatMap((span) => {
       const middleMs = (span.fromMs + span.toMs) / 2
       const leader = timeline.leaderAt(middleMs)
       if (leader === undefined || lengthOf(span) < minLeaderlessMs) return []
@@ -60,7 +60,15 @@ export const memberIsolated: Detector = {
   electionCause: 'partition',
   explains: [memberFailure, lostLeader, appliedLag],
   quietWhen: {},
-  effectOf: ['peer-tls', 'cpu-starvation', 'defragmentation', 'failed-start', 'fd-exhaustion', 'restart-loop'],
+  effectOf: [
+    'peer-tls',
+    'cpu-starvation',
+    'defragmentation',
+    'failed-start',
+    'fd-exhaustion',
+    'restart-loop',
+    'member-rejoin',
+  ],
   detect: (timeline) =>
     exclusionsOf(timeline)
       .filter(({ receivers, leader }) => receivers.length === 0 || receivers.includes(leader))

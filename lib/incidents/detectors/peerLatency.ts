@@ -28,6 +28,7 @@ export const peerLatency: Detector = {
   effectOf: [
     'cpu-starvation',
     'member-isolated',
+    'member-rejoin',
     'link-cut',
     'defragmentation',
     'peer-tls',

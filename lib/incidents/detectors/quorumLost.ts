@@ -5,6 +5,7 @@ import { quorumSize } from '../../members/quorum'
 import { memberFailure } from '../explainedInputs'
 import { compareWithBaseline, type Detector, type Step, stateClue } from '../finding'
 import { refusing } from '../timeline/blindness'
+import { forcersDuring } from '../timeline/forcedElections'
 import { linesIn, textOf } from '../timeline/logLines'
 import { bridgedMs, type MemberHistory } from '../timeline/memberHistory'
 import { failedFirst, isPolled, lacksQuorum, quorumLossAt, unstartedAt, votersAt } from '../timeline/outages'
@@ -161,7 +162,11 @@ const withUnknown = (down: string[], leaderless: string[], unknown: string[], is
   }),
 })
 
-export function quorumLossesOf(timeline: Timeline): TimeSpan[] {
+export const quorumLossesOf = (timeline: Timeline): TimeSpan[] =>
+  leaderlessPeriodsOf(timeline).filter((span) => forcersDuring(timeline, span).length === 0)
+
+/** Returns the periods in which the cluster had no leader. By default, ordinary elections are left out. */
+export function leaderlessPeriodsOf(timeline: Timeline, minMs = minLossMs): TimeSpan[] {
   // The quorum can be lost or regained only when a member's state changes.
   const edges = [
     ...new Set(timeline.histories.flatMap(({ states }) => states.flatMap((one) => [one.fromMs, one.toMs]))),
@@ -182,5 +187,5 @@ export function quorumLossesOf(timeline: Timeline): TimeSpan[] {
   })
   return chained([...parts, ...gaps], 2_000)
     .map(hullOf)
-    .filter((span) => lengthOf(span) >= minLossMs)
+    .filter((span) => lengthOf(span) >= minMs)
 }

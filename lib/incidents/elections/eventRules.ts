@@ -6,6 +6,7 @@ import { formatCount, formatDuration } from '../../format/units'
 import { quorumLoss, quorumSize } from '../../members/quorum'
 import { lateVoterStep } from '../detectors/lateVoter'
 import { convincingScore, type DetectorFinding } from '../finding'
+import { forcersOf, pollSlackMs } from '../timeline/forcedElections'
 import { type Election, leaderOf, rollingRestartWindowMs, type Voter } from './election'
 
 /**
@@ -23,8 +24,6 @@ interface EventRule {
 
 /** Members that start within this time of each other were started together. */
 const togetherMs = 5_000
-/** A member's state can be observed this late, because polls are one second apart and one may be in flight. */
-const pollSlackMs = 2_500
 /** The tolerance for process start times, which come from the member's clock instead of etcdscope's. */
 const clockSlackMs = 2_000
 
@@ -225,19 +224,12 @@ export const eventRules: readonly EventRule[] = [
     kind: 'member-rejoin',
     check: () => "The old leader's log names the member that sent it a higher term.",
     planned: false,
-    find: (election) => {
-      const { members, change, lastLedMs } = election
-      if (change.elections < 2 || wasUnresponsive(election) || change.transition === 'isolated') return null
-      // Without pre-vote, a disconnected member keeps raising its term and deposes the leader when it returns.
-      const rejoined = members.filter(
-        ({ memberId, leaderless, lifetimes }) =>
-          memberId !== change.fromMemberId &&
-          (leaderless.some(({ fromMs, toMs }) => fromMs < lastLedMs && toMs > lastLedMs) ||
-            lifetimes.some(({ startMs }) => startMs > lastLedMs - pollSlackMs && startMs < change.atMs)),
-      )
-      if (rejoined.length === 0) return null
-      const names = listText(rejoined.map(({ name }) => name))
-      const evidence = `${names} had restarted or lost contact with the leader, and the term then rose by ${formatCount(change.elections)}. Without --pre-vote, a returning member forces an election`
+    find: ({ members, change }) => {
+      const names = listText(forcersOf(change, members).map(({ member }) => member))
+      if (names === '') return null
+      const sign =
+        change.term === 0n ? 'came back at this election' : `the term then rose by ${formatCount(change.elections)}`
+      const evidence = `${names} had restarted or lost contact with the leader, and ${sign}. Without --pre-vote, a returning member forces an election`
       return { score: 0.85, evidence }
     },
   },

@@ -28,6 +28,7 @@ const groups: readonly (readonly LogKind[])[] = [
   ['apply-failed'],
   ['snapshot-sending', 'snapshot-sent'],
   ['invalid-token'],
+  ['higher-term'],
 ]
 export const linesPerGroup = 3_000
 /** The limit for a chunk that has no other evidence. The flood limits let five members store about this many slow requests. */

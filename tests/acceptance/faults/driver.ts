@@ -12,6 +12,7 @@ import { until } from '../../support/until'
 import { ambiguousFaults } from './ambiguousFaults'
 import { clientFaults } from './clientFaults'
 import { clusterFaults } from './clusterFaults'
+import { electionFaults } from './electionFaults'
 import { FaultCluster, type Node } from './faultCluster'
 import { harmless } from './harmless'
 import { maintenanceFaults } from './maintenanceFaults'
@@ -28,6 +29,7 @@ export const scenarios: readonly Scenario[] = [
   clusterFaults,
   misleadingFaults,
   maintenanceFaults,
+  electionFaults,
   harmless,
 ].flat()
 
@@ -48,7 +50,7 @@ export async function recordScenario(scenario: Scenario, options: Options): Prom
   const parameters: Record<string, number> = {}
   const pick = (name: string, min: number, max: number) =>
     (parameters[name] = min + Math.floor(random() * (max - min + 1)))
-  const binaries = await etcdBinary(random() < 0.25 ? '3.4' : '3.5')
+  const binaries = await etcdBinary(scenario.version ?? (random() < 0.25 ? '3.4' : '3.5'))
   // The data is kept in memory, so that a busy disk does not add a second fault.
   const folder = await mkdtemp(path.join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'etcdscope-faults-'))
   const [databaseUrl, journal] = [`file:${path.join(folder, 'etcdscope.db')}`, path.join(folder, 'journal')]

@@ -21,6 +21,8 @@ export interface Scenario {
   readonly kinds: readonly string[]
   /** Kinds that are true but less specific. They count as neither right nor wrong. */
   readonly vagueKinds?: readonly string[]
+  /** Without it, the seed decides. */
+  readonly version?: '3.4' | '3.5'
   /** The role of the target. Without it, the seed decides. */
   readonly role?: 'leader' | 'follower'
   /** The members that the reported cause must name, by default the target. An empty list accepts any members. */
