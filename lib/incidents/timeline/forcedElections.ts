@@ -1,11 +1,11 @@
 import type { LeaderTransition } from '../../contract/clusters/leaderTransition'
-import { contains, lengthOf, overlaps, type TimeSpan } from '../../core/time/timeSpan'
+import { contains, intersect, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { quorumSize } from '../../members/quorum'
 import { without } from '../../members/stateSpans'
 import type { LeaderChangeInput } from '../../store/store'
 import { linesIn } from './logLines'
 import type { MemberHistory } from './memberHistory'
-import { votersAt } from './outages'
+import { unstartedAt, votersAt } from './outages'
 import { stepMs } from './sampleGrid'
 import type { Timeline } from './timeline'
 
@@ -35,8 +35,9 @@ const maxSilenceMs = 10_000
 function returnsIn(voters: readonly Voter[], leaderId: string | null, election: TimeSpan): Return[] {
   const returns = voters.flatMap(({ memberId, name: member, leaderless, lifetimes }): Return | [] => {
     if (memberId === leaderId) return []
-    const started = { fromMs: election.fromMs - pollSlackMs, toMs: election.toMs }
-    if (lifetimes.some(({ startMs }) => contains(started, startMs))) return { member }
+    // A member that starts later has ended the time without a leader, and not begun it.
+    const started = intersect(election, { ...election, toMs: election.fromMs + 2 * pollSlackMs })
+    if (lifetimes.some(({ startMs }) => contains(widened(started, pollSlackMs, 0), startMs))) return { member }
     const cut = leaderless.find(({ fromMs, toMs }) => fromMs < election.fromMs && toMs > election.fromMs)
     return cut === undefined ? [] : { member, cut }
   })
@@ -75,7 +76,8 @@ export function forcersDuring(timeline: Timeline, span: TimeSpan): Return[] {
   // Each member is seen to lose its leader at another time, so only one that lost it earlier than that has returned.
   const election = { fromMs: Math.min(reign.toMs, span.fromMs) - pollSlackMs, toMs: span.toMs }
   const returns = returnsIn(voters, reign.memberId, election)
-  if (returns.length === 0) return []
+  // A voter that has never started raises the quorum, although it has no history.
+  if (returns.length === 0 || unstartedAt(timeline, span.fromMs).length > 0) return []
   const names = voters.map(({ name }) => name)
   const steps = linksOf(timeline, names, span)
   // A candidate asks every voter, so one member reaches a majority in each round.
@@ -92,11 +94,15 @@ export function forcersDuring(timeline: Timeline, span: TimeSpan): Return[] {
 function linksOf(timeline: Timeline, members: readonly string[], span: TimeSpan) {
   const first = timeline.stepAt(span.fromMs)
   const votes = linesIn(timeline, { ...span, fromMs: timeline.timeOf(first) }, 'higher-term')
+  // The traffic between two distant scrapes is spread over a silence between them.
+  const isDated = (member: string, period: TimeSpan) =>
+    timeline.intervalMs <= maxSilenceMs &&
+    !timeline.historyOf(member)?.unscraped.some((gap) => overlaps(gap, period, -1))
   return Array.from({ length: timeline.stepAt(span.toMs) - first + 1 }, (_, index) => {
     const step = first + index
     const period = { fromMs: timeline.timeOf(step), toMs: timeline.timeOf(step) + stepMs }
     const hears = (member: string, peer: string) =>
-      timeline.at('peerBytes', member, step, peer) > 0 ||
+      (isDated(member, period) && timeline.at('peerBytes', member, step, peer) > 0) ||
       votes.some(
         (line) =>
           line.member === member && contains(period, line.atMs) && timeline.nameOf(line.fields.peer ?? '') === peer,

@@ -105,7 +105,7 @@ it('finds unequal and unsafe settings from one endpoint, directly and in the log
 
   const text = await runCli(['doctor', '--endpoints', etcd.endpoints[0]], { columns: 80 })
   expect(text.out).toMatch(
-    /^http:.*: 1 failed, .*\n\nFAILED {2}Unsafe flags\n.*Why:.*Fix:.*Source: https:.*WARNING.*Passed: Health/s,
+    /^http:.*: 2 failed, .*\n\nFAILED {2}Unsafe flags\n.*Why:.*Fix:.*Source: https:.*WARNING.*Passed: Health/s,
   )
 })
 

@@ -55,23 +55,6 @@ async function livedThrough(name: string, hasLogs: boolean) {
     messages.push(...(await planner.at(nowMs)))
   }
   const elections = (await leaderChanges({ reader: db.reader, nowMs: truth.toMs, version: '' }, range)).items
-  if (process.env.SHOW)
-    console.log(
-      name,
-      hasLogs,
-      seen
-        .map(
-          (all, i) =>
-            `${i * 5} ${all.map((one) => `${one.severity} ${one.causes.map((c) => `${c.kind}[${c.members}]${c.score}`)}`).join(' | ')}`,
-        )
-        .filter((one, i, a) => one.replace(/^\d+/, '') !== a[i - 1]?.replace(/^\d+/, ''))
-        .join('\n'),
-      '\n',
-      messages
-        .map((m) => `${(m.atMs - truth.faultFromMs) / 1000} ${m.title}\n${m.text.replace(/Details.*/, '')}`)
-        .join('\n'),
-      elections.map((e) => `${e.leaderlessMs} ${e.causes.map((c) => c.kind)}`),
-    )
   return { truth, seen, messages, elections }
 }
 

@@ -110,6 +110,9 @@ describe('the quorum is still lost during such flapping', () => {
       [seconds, state],
     ],
   })
+  // The first scrape afterwards would spread its increase over the gap.
+  const unscraped: Model = (signal, _, seconds) =>
+    signal === 'processStart' && seconds > 150 && seconds <= 185 ? null : undefined
   const withoutTraffic: Model = (signal) => (signal === 'peerBytes' ? null : undefined)
 
   it.each<[string, Story]>([
@@ -117,6 +120,10 @@ describe('the quorum is still lost during such flapping', () => {
     ['if they fail for only a part of it', { flaps, now: 185, silence: [155, 170] }],
     ['if another member fails in the election', { flaps, now: 175, lanes: followsUntil(152, 'down') }],
     ['if another member fails in a cut', { flaps, now: 175, lanes: followsUntil(145, 'down') }],
+    [
+      'if the traffic was not scraped during it',
+      { flaps: [...twice, { ...third, elected: 185 }], now: 195, model: unscraped },
+    ],
     ['if no leader is elected within a minute', { flaps, now: 215 }],
     ['if nothing shows that the members are connected', { flaps, now: 175, model: withoutTraffic }],
   ])('%s', async (_, story) => {

@@ -109,7 +109,7 @@ it('a client with an untrusted certificate notifies by itself, and hides no othe
   const pages = await pagesOf('isolated-member-1', { noise: rejected('client', unknownAuthority) })
   expect(pages.map(({ causes }) => causes.map(({ kind }) => kind)).sort()).toEqual([
     ['client-tls'],
-    ['member-isolated'],
+    ['member-isolated', 'member-rejoin'],
   ])
 })
 

@@ -167,6 +167,23 @@ describe('from logs alone', () => {
     )
   })
 
+  it.each([
+    ['runs if it logged the broken link too', [[21, 'peer-inactive', { peer: 'b' }]], false],
+    ['is down otherwise', [], true],
+  ])('a quiet member that one without a leader cannot reach %s', (_, own, isDown) => {
+    const link = (seconds: number, kind: string) => [seconds, kind, { peer: 'a', term: 2 }]
+    const b = logged(
+      'b',
+      elected(0, 'a', 2),
+      link(20, 'leader-lost'),
+      link(22, 'peer-inactive'),
+      link(35, 'peer-active'),
+      elected(36, 'a', 2),
+    )
+    const a = logged('a', elected(0, 'a', 2), ...own, [35, 'peer-active', { peer: 'b' }])
+    expect(fromLogs(a, b)[0].includes('down')).toBe(isDown)
+  })
+
   it('members that log nothing while another has no leader are unknown', () => {
     const b = logged('b', elected(0, 'a', 2), [20, 'leader-lost', { peer: 'a', term: 2 }], [99, 'election-started'])
     expect(fromLogs(logged('a', elected(0, 'a', 2)), b)[0]).toMatch(/^leader 0-20(, leader 99-100)?$/)
