@@ -217,7 +217,9 @@ function absenceOf(member: Member, chain: readonly Failure[], endMs: number): Sp
   }
   if (loggedMs < toMs - skewMs || toMs - fromMs < preambleMs) return []
   // It logged the same broken link at the same time, so the observer without a leader is the one that was cut off.
-  const sawItToo = lines.slice(lineAfter(member, fromMs - reactionMs), next).some(({ kind }) => peerFailures.includes(kind))
+  const sawItToo = lines
+    .slice(lineAfter(member, fromMs - reactionMs), next)
+    .some(({ kind }) => peerFailures.includes(kind))
   if (sawItToo && !chain.some(({ isReliable }) => isReliable)) return []
   // A running member would have logged the failure too. Without a log on both sides of it, that cannot be checked.
   const isLogged = previous !== undefined && Number.isFinite(loggedMs)
