@@ -141,7 +141,9 @@ it.each([
   async (days, status) => {
     const now = vi.spyOn(systemClock, 'nowMs').mockReturnValue(Date.parse(reviewDate) + days * dayMs)
     onTestFinished(() => now.mockRestore())
-    const data = await analyze(saved({ 'm0.log': recording('killed-member-1').logs.m0.replaceAll('3.5.30', '3.5.37') }))
+    const logs = Object.entries(recording('killed-member-1').logs)
+    const files = logs.map(([name, text]) => [`${name}.log`, text.replaceAll('3.5.30', '3.5.37')])
+    const data = await analyze(saved(Object.fromEntries(files)))
     expect(checksOf(data.input.checks)['known-bugs'].status).toBe(status)
   },
 )

@@ -93,7 +93,7 @@ it("says that a dump's Nodes and workloads were not examined", async () => {
   const limit = 'The Nodes and workloads in a dump or support bundle were not.'
   const { text, page } = await run(fixture('saved/cluster-info.txt.gz'))
   expect([text, page]).toEqual([expect.stringContaining(limit), expect.stringContaining(limit)])
-  const calmLog = soloLog.replace(/^.*"request stats".*\n/gm, '')
+  const calmLog = soloLog.replace(/^.*"request stats".*\n/gm, '').replaceAll('3.5.30', '3.5.37')
   expect(reportPage(await analyze(saved({ calmLog })))).toContain('The files show no incident of etcd.')
 })
 
