@@ -74,7 +74,7 @@ function harmToData(incident: IncidentGroup, level: Impact['level'], facts: read
   const [cause] = incident.causes
   const harm = cause !== undefined && cause.score >= convincingScore ? harms[cause.kind] : undefined
   if (harm !== undefined) return harm
-  if (rejectsWrites(incident)) return 'The cluster rejects writes.'
+  if (rejectsWrites(incident)) return 'Writes were rejected.'
   const differs = level !== 'unavailable' && facts.some(({ kind }) => kind === 'data-differs')
   return differs ? 'Clients can read wrong data.' : undefined
 }

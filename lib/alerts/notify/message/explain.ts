@@ -13,6 +13,7 @@ import { causesOf } from '../../../incidents/elections/causesOf'
 import { leaderChangeItem } from '../../../incidents/elections/leaderChangeItem'
 import type { ElectionCause } from '../../../incidents/elections/rankElection'
 import { findIncidents } from '../../../incidents/findIncidents'
+import { presentOf } from '../../../members/presentOf'
 import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../store'
 import { builtInNamed } from '../../builtin'
 import { freeSpaceStep } from '../../builtin/databaseRules'
@@ -137,13 +138,13 @@ async function memberEvents(input: ExplainInput): Promise<Context | null> {
 }
 
 /** The rules about the quota advise deleting data, which a file that is mostly free does not need. */
-function withDefragmentStep(context: Context | null, { cluster, alert }: ExplainInput): Context | null {
+function withDefragmentStep(context: Context | null, { cluster, alert, row, nowMs }: ExplainInput): Context | null {
   const advice = defragmentAdvice(cluster)
   const isAboutMember = [undefined, cluster.quota.mostlyFree?.member].includes(labelsAsShown(alert).member)
   // An alarm has the steps of its incident, and a user's rule has its own.
   const isAboutQuota = builtInNamed(alert.rule)?.nextStep === freeSpaceStep
   if (context === null || advice === null || !isAboutMember || !isAboutQuota) return context
-  const caution = pauseCaution(cluster.members)?.kind ?? null
+  const caution = pauseCaution(presentOf(row, nowMs)?.members ?? [])?.kind ?? null
   return {
     ...context,
     state: { step: { faults: [], members: [], pausesMember: true, caution } },
