@@ -150,6 +150,10 @@ const diagnosed = z.object({
     level: z.enum(['unavailable', 'degraded', 'none', 'unknown']),
     members: memberNames.describe('Names of the members whose clients were affected, apart from any `writePause`.'),
     summary: z.string().describe('How much the incident hurt clients. Pages, reports and messages all show this text.'),
+    harm: z
+      .enum(['missing-writes', 'wrong-cluster', 'wrong-data', 'rejected-writes'])
+      .optional()
+      .describe('Present if something matters more than any slow request.'),
     writePause: z
       .object({
         count: z.number().int(),

@@ -1,4 +1,5 @@
 import { quotaLevel } from '../../core/cluster/limits'
+import { defragmentWarning } from '../../format/defragmentWarning'
 import { formatBytes, formatShare } from '../../format/units'
 import { type Check, etcdDocs, failed, lackOfMetrics, passed, passedIfSeen, unknown, warning } from '../check'
 import type { Facts } from '../facts'
@@ -27,7 +28,7 @@ export const databaseSize: Check = {
     if (level !== 'neutral')
       return (level === 'critical' ? failed : warning)(
         [measured],
-        'Delete data that is not needed. Then compact the history, and defragment one member at a time.',
+        `Delete data that is not needed. Then compact the history, and defragment one member at a time. ${defragmentWarning(facts.members.map(({ version }) => version)) ?? ''}`.trim(),
         'If the data is needed, raise `--quota-backend-bytes` on every member.',
       )
     if (storage) return passed(measured)

@@ -48,10 +48,11 @@ function suspicionOf(timeline: Timeline, member: string, lines: readonly Timelin
   const isRepeated =
     count >= minSlight || heartbeatsIn(lines.filter(({ fields }) => (fields.tookMs ?? 0) >= slightMs)) >= minRepeats
   const fact = `${member} sent ${plural(count, 'heartbeat')} late, by ${count > 1 ? 'up to ' : ''}${formatDuration(lateMs)}.`
+  const isListed = lateMs >= longMs || (isRepeated && lengthOf(span) >= sustainedMs)
   const common = {
     ...span,
     members: [member],
-    opens: lateMs >= longMs || (isRepeated && lengthOf(span) >= sustainedMs) ? ('info' as const) : null,
+    opens: lateMs >= sustainedMs ? ('warning' as const) : isListed ? ('info' as const) : null,
     clues: [logClue(isRepeated || lateMs >= longMs ? 0.55 : 0.3, worst)],
   }
   // No single sync took as long as this heartbeat was late, or etcd would have logged it.

@@ -7,7 +7,7 @@ import { formatBytes } from '../../format/units'
 import { differencesOf } from '../differences'
 import { type Detector, metricClue } from '../finding'
 import { episodesWhere } from '../timeline/episodes'
-import { settingsOf } from '../timeline/memberSettings'
+import { versionsOf } from '../timeline/memberSettings'
 import { stepMs } from '../timeline/sampleGrid'
 import { highest, lowest, type Timeline } from '../timeline/timeline'
 
@@ -66,8 +66,7 @@ export const quotaExceeded: Detector = {
         ({ member, advice }) => (advice === null ? [] : member),
       )
       const members = lowered.length > 0 ? lowered : episode.members
-      const versions = timeline.members.map((member) => settingsOf(timeline, member).get('version')?.at(-1)?.text)
-      const byHand = `${defragmentAndDisarm} ${defragmentWarning(versions) ?? ''}`.trim()
+      const byHand = `${defragmentAndDisarm} ${defragmentWarning(versionsOf(timeline)) ?? ''}`.trim()
       const repair = isFragmented
         ? ([
             `${followProcedure}: back up, compact, defragment one member at a time, and disarm.`,

@@ -2,6 +2,7 @@ import { groupBy } from '../../core/groupBy'
 import { listText } from '../../core/text/listText'
 import { hullOf, lengthOf, widened } from '../../core/time/timeSpan'
 import { etcdctlAtMember } from '../../format/clusterCommands'
+import { defragmentWarning } from '../../format/defragmentWarning'
 import { formatBytes, formatDuration, plural } from '../../format/units'
 import { type Clue, type Finder, logClue, type Suspicion } from '../finding'
 import { episodesOfLines, sustainedMs } from '../timeline/episodes'
@@ -15,6 +16,7 @@ import {
   spanOfLine,
   type TimelineLogLine,
 } from '../timeline/logLines'
+import { versionsOf } from '../timeline/memberSettings'
 import { highest, type Timeline } from '../timeline/timeline'
 import { isHeavyRead } from './expensiveReads'
 import { forcedClusterStep } from './forcedCluster'
@@ -263,7 +265,7 @@ export const withoutMetrics: readonly Finder[] = [
       return {
         ...spanOfLines([...lines, ...exits]),
         members: [...new Set(lines.map(({ member }) => member)), ...dropped],
-        opens: 'critical',
+        opens: dropped.length > 0 ? 'critical' : 'warning',
         title: `${names} formed a cluster of its own`,
         summary: `${names} restarted with \`--force-new-cluster\`${dropped.length > 0 ? `, and dropped ${listText(dropped)} while running` : ''}.`,
         rivals: ['a deliberate recovery', `Ask who started ${names} with that flag.`],
@@ -275,12 +277,13 @@ export const withoutMetrics: readonly Finder[] = [
   logged(
     { kind: 'quota-exceeded' },
     showsFullDatabase,
-    () => ({
+    (_names, _lines, timeline) => ({
       ...alarm,
       title: 'Database quota exceeded',
       pausesMember: true,
       summary: 'etcd raised the NOSPACE alarm, which rejects writes. The log does not show when it ended.',
-      nextStep: `Check that all members have the same \`--quota-backend-bytes\`. Then save a backup, compact the history, run \`${etcdctlAtMember} defrag\` on one member at a time, and run \`${etcdctlAtMember} alarm disarm\`.`,
+      nextStep:
+        `Check that all members have the same \`--quota-backend-bytes\`. Then save a backup, compact the history, run \`${etcdctlAtMember} defrag\` on one member at a time, and run \`${etcdctlAtMember} alarm disarm\`. ${defragmentWarning(versionsOf(timeline)) ?? ''}`.trim(),
     }),
     isFullnessUnmeasured,
   ),

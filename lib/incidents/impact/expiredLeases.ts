@@ -30,19 +30,21 @@ export async function expiredLeasesIn(
 ): Promise<number | undefined> {
   if (pauses.length === 0 || pauses.some(({ isUnended }) => isUnended)) return undefined
   const paused = hullOf(pauses)
-  const query = { metrics: [signals.expiredLeases.metric], afterMs: paused.fromMs, toMs: toMs + 4 * lagMs }
+  // A new leader renews every lease. That of a client which gave up during the pause expires up to one pause later.
+  const expiredMs = paused.toMs + Math.max(...pauses.map(lengthOf))
+  const untilMs = Math.max(toMs, expiredMs)
+  const query = { metrics: [signals.expiredLeases.metric], afterMs: paused.fromMs, toMs: untilMs + 4 * lagMs }
   const series = (await reader.samples(cluster, query)).map((one) => ({
     ...one,
     // A rollup, or a sample that begins after the incident, has the expiries of another time.
-    samples: one.samples.filter(({ atMs, spanMs, bucket }) => !bucket && atMs - spanMs < toMs + lagMs),
+    samples: one.samples.filter(({ atMs, spanMs, bucket }) => !bucket && atMs - spanMs < untilMs + lagMs),
   }))
   const count = Math.round(series.flatMap(({ samples }) => samples).reduce((sum, { value }) => sum + value, 0))
   if (count > 0) return count
-  // Overdue leases are revoked once writes work again. The last seconds of an open incident are not scraped yet.
-  const needed = { ...paused, toMs: Math.max(paused.toMs + jitterMs, Math.min(toMs, observedMs - lagMs)) }
+  // The last seconds of an open incident are not scraped yet.
+  const needed = { ...paused, toMs: Math.max(expiredMs + jitterMs, Math.min(toMs, observedMs - lagMs)) }
   const leaders = leaderIds.map((id) => series.find(({ labels }) => labels.member_id === id))
-  const counting = leaders.length > 0 ? leaders : series
-  if (counting.length === 0 || !counting.every((one) => one !== undefined && covers(one, needed))) return undefined
+  if (leaders.length === 0 || !leaders.every((one) => one !== undefined && covers(one, needed))) return undefined
   return (await mayCostKubernetesLease(reader, cluster, pauses)) ? undefined : 0
 }
 

@@ -8,6 +8,7 @@ import type { Analysis } from '../analyze'
 import type { Fact } from '../facts/factsOf'
 import { convincingScore } from '../finding'
 import type { IncidentGroup } from '../groupIncidents'
+import { overAfterMs } from '../present'
 import { noticedMs, type Pause, type Symptom, strongest } from '../symptoms'
 import { sustainedMs } from '../timeline/episodes'
 import { sumOf } from '../timeline/timeline'
@@ -22,11 +23,18 @@ import { pausesIn, pauseText, writePauseOf } from './writePause'
 
 type Impact = Incident['impact']
 
+type Harm = NonNullable<Impact['harm']>
+
 /** No measurement of requests shows these harms. */
-const harms: Partial<Record<CauseKind, string>> = {
-  restore: 'Recent writes can be missing.',
-  'cluster-mismatch': 'Clients can reach the wrong data.',
+const harms: Partial<Record<CauseKind, Harm>> = { restore: 'missing-writes', 'cluster-mismatch': 'wrong-cluster' }
+
+const harmTexts: Record<Harm, string> = {
+  'missing-writes': 'Recent writes can be missing.',
+  'wrong-cluster': 'Clients can reach the wrong data.',
+  'wrong-data': 'Clients can read wrong data.',
+  'rejected-writes': 'The cluster rejects writes.',
 }
+export const rejectedWritesText = 'The cluster rejected writes.'
 
 export async function impactOf(
   reader: StoreReader,
@@ -41,10 +49,11 @@ export async function impactOf(
     .sort((a, b) => a.atMs - b.atMs)
   const { summary: requests, ...extent } = onRequests(incident, analysis, pauses, formerLeaderOf(elected))
   const lostLeases = extent.level === 'none' ? [] : lostLeasesOf(incident, facts)
+  const observedMs = Math.max(...analysis.observed.map(({ toMs }) => toMs))
   const expiredLeases = await expiredLeasesIn(reader, cluster, {
     pauses,
     toMs: incident.toMs,
-    observedMs: Math.max(...analysis.observed.map(({ toMs }) => toMs)),
+    observedMs,
     leaderIds: elected.map(({ toMemberId }) => toMemberId),
   })
   const writePause = writePauseOf(pauses)
@@ -54,11 +63,14 @@ export async function impactOf(
       : `, and ${expiredLeases === 0 ? 'no lease' : plural(expiredLeases, 'lease')} expired`
   const stop = writePause && `${pauseText(pauses, writePause)}${leases}.`
   const harm = harmToData(incident, extent.level, facts)
+  const hasAlarmEnded = harm === 'rejected-writes' && incident.toMs < observedMs - overAfterMs
+  const harmText = hasAlarmEnded ? rejectedWritesText : harm && harmTexts[harm]
   const slowestRequestMs = Math.round(Math.max(0, ...incident.symptoms.map(({ slowestMs = 0 }) => slowestMs)))
   return {
     ...extent,
     ...(harm !== undefined && extent.level === 'none' && { level: 'unknown' }),
-    summary: [harm, stop, harm === undefined && requests, lostLeasesText(lostLeases)].filter(Boolean).join(' '),
+    ...(harm && { harm }),
+    summary: [harmText, stop, harm === undefined && requests, lostLeasesText(lostLeases)].filter(Boolean).join(' '),
     ...(writePause && { writePause }),
     ...(slowestRequestMs > 0 && { slowestRequestMs }),
     ...(expiredLeases !== undefined && { expiredLeases }),
@@ -70,13 +82,13 @@ const rejectsWrites = ({ causes }: IncidentGroup) =>
   causes.some(({ opens, kind }) => opens === 'critical' && (kind === 'quota-exceeded' || kind === 'corruption'))
 
 /** Returns a harm that matters more than any slow request. */
-function harmToData(incident: IncidentGroup, level: Impact['level'], facts: readonly Fact[]): string | undefined {
+function harmToData(incident: IncidentGroup, level: Impact['level'], facts: readonly Fact[]): Harm | undefined {
   const [cause] = incident.causes
   const harm = cause !== undefined && cause.score >= convincingScore ? harms[cause.kind] : undefined
   if (harm !== undefined) return harm
-  if (rejectsWrites(incident)) return 'Writes were rejected.'
+  if (rejectsWrites(incident)) return 'rejected-writes'
   const differs = level !== 'unavailable' && facts.some(({ kind }) => kind === 'data-differs')
-  return differs ? 'Clients can read wrong data.' : undefined
+  return differs ? 'wrong-data' : undefined
 }
 
 function formerLeaderOf(changes: Analysis['leaderChanges']): string | null {

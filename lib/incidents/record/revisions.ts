@@ -24,6 +24,12 @@ const longestWaitMs = ({ writePause, slowestRequestMs = 0 }: Diagnosis['impact']
 const isHarsher = (a: Diagnosis['impact'], b: Diagnosis['impact']) =>
   longestWaitMs(a) > longestWaitMs(b) && (a.level === 'unavailable' || b.level !== 'unavailable')
 
+/** The worst moment of a long incident can be outside the part that has the better diagnosis. */
+function worstImpact(found: Diagnosis['impact'], better: Diagnosis['impact'], other: Diagnosis['impact']) {
+  if (found.harm !== undefined || found.writePause?.precision === 'at-least') return found
+  return better.harm === undefined && (other.harm !== undefined || isHarsher(other, better)) ? other : better
+}
+
 const beliefOf = ([first]: readonly IncidentCause[]) => `${first?.kind} ${first?.members} ${first?.confidence}`
 const strengthOf = ([first]: readonly IncidentCause[]) => first?.score ?? 0
 export const logEvidenceOf = (causes: readonly IncidentCause[]) =>
@@ -54,8 +60,7 @@ export function developed(record: IncidentRecord, sighting: Sighting, found: Dia
   const [better, other] = isBetter ? [found, known] : [known, found]
   const diagnosis = {
     ...better,
-    // The worst moment of a long incident can be outside the part that has the better diagnosis.
-    impact: !seesAll && isHarsher(other.impact, better.impact) ? other.impact : better.impact,
+    impact: seesAll ? better.impact : worstImpact(found.impact, better.impact, other.impact),
     severity: (isWorse(found, known) ? found : known).severity,
     ...(known.remainder && { remainder: known.remainder }),
     faults: mergedFaults(start === sighting ? [] : (known.faults ?? []), found.faults ?? []),

@@ -90,7 +90,7 @@ export function forcersDuring(timeline: Timeline, span: TimeSpan): Return[] {
   return returns.filter(({ member }) => steps.some(({ links }) => links.flat().includes(member)))
 }
 
-/** Returns, for each step of a period, the pairs of members of which one received a Raft message from the other. */
+/** Returns, for each step of a period, the pairs of members of which one received a Raft message from the other, and could answer. */
 function linksOf(timeline: Timeline, members: readonly string[], span: TimeSpan) {
   const first = timeline.stepAt(span.fromMs)
   const votes = linesIn(timeline, { ...span, fromMs: timeline.timeOf(first) }, 'higher-term')
@@ -107,8 +107,12 @@ function linksOf(timeline: Timeline, members: readonly string[], span: TimeSpan)
         (line) =>
           line.member === member && contains(period, line.atMs) && timeline.nameOf(line.fields.peer ?? '') === peer,
       )
+    // A vote needs both directions. Its answer can fall into another step than its request.
+    const isDeaf = (member: string, peer: string) =>
+      [step - 1, step, step + 1].every((one) => !(timeline.at('peerBytes', member, one, peer) > 0)) &&
+      timeline.at('peerBytes', member, step, peer) === 0
     const links = members.flatMap((member) =>
-      members.filter((peer) => hears(member, peer)).map((peer) => [member, peer]),
+      members.filter((peer) => hears(member, peer) && !isDeaf(peer, member)).map((peer) => [member, peer]),
     )
     return { ...period, links }
   })

@@ -120,3 +120,6 @@ export function changeText(name: string, member: string, from: Reading, to: Read
     return `${labelOf(name)} on ${member} was ${from.text === unset ? `set to ${to.text}` : `removed. It was ${from.text}`}.`
   return `${labelOf(name)} on ${member} changed${isAddress(name) ? '' : ` from ${from.text} to ${to.text}`}.`
 }
+
+export const versionsOf = (timeline: Timeline) =>
+  timeline.members.map((member) => settingsOf(timeline, member).get('version')?.at(-1)?.text)

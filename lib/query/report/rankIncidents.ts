@@ -15,10 +15,17 @@ const failoverMs = 5_000
 /** Other trouble without a timed wait ranks above the requests that are only a little slow. */
 const untimedMs = 1_000
 
-function waitMsOf({ impact: { writePause, slowestRequestMs = 0 }, faults = [] }: Incident): number {
+function waitMsOf({ impact: { writePause, slowestRequestMs = 0 }, faults = [], facts = [] }: Incident): number {
+  // Every request waits for these, unlike for a compaction.
+  const stalls = facts.flatMap(({ kind, longestMs = 0 }) =>
+    kind === 'slow-sync' || kind === 'late-heartbeat' ? longestMs : [],
+  )
   const hasFailed = faults.some(({ kind }) => kind === 'down' || kind === 'no-leader')
   const pauseMs = writePause === undefined ? 0 : (writePause.longestMs ?? failoverMs)
-  return Math.max(pauseMs, slowestRequestMs, hasFailed ? failoverMs : 0) || untimedMs
+  return (
+    Math.max(pauseMs, slowestRequestMs, hasFailed ? failoverMs : 0, ...stalls.filter((ms) => ms >= untimedMs)) ||
+    untimedMs
+  )
 }
 
 /** Returns the incidents with the most harm first: by severity, then by the longest wait, and then by duration. */

@@ -97,3 +97,11 @@ it.each([1, 5, 9])(
     expect(described[0].facts.map(({ text }) => text).join()).toContain('a request that took 31 s')
   },
 )
+
+it.each([
+  ['heartbeat', lateHeartbeat(600, 31)],
+  ['WAL sync', line(600, 'warn', 'slow fdatasync', { took: '31s', 'expected-duration': '1s' })],
+])('puts a %s of 31 s before requests of a second', async (_, frozen) => {
+  const { ranked } = await analyzeLog(frozen, ...episode(2_000, 1.2))
+  expect(ranked.map(({ worst }) => secondsOf(worst.from) < 1_000)).toEqual([true, false])
+})

@@ -136,3 +136,12 @@ describe('the quorum is still lost during such flapping', () => {
     expect(incidents).toEqual([expect.stringMatching(/^critical quorum-lost/)])
   })
 })
+
+it('calls it a lost quorum if two members can send but not receive', async () => {
+  const isDeaf = (member: string, seconds: number) =>
+    (member === 'm2' && seconds > 130) || (member === 'm1' && seconds > 150)
+  const model: Model = (signal, member, seconds) =>
+    signal === 'peerBytes' ? (isDeaf(member, seconds) ? 0 : 900) : undefined
+  const { incidents } = await diagnosisOf({ flaps: [third], now: 195, model })
+  expect(incidents).toEqual([expect.stringMatching(/^critical quorum-lost/)])
+})

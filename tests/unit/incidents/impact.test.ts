@@ -5,6 +5,7 @@ import { incidentBrief } from '@/lib/alerts/notify/message/incidentBrief'
 import { incidentText } from '@/lib/alerts/notify/message/incidentText'
 import { downloads } from '@/lib/api/handlers'
 import { endpoints } from '@/lib/contract'
+import { developed } from '@/lib/incidents/record/revisions'
 import { createLogParser } from '@/lib/logs/parse/logParser'
 import { openAuditStore } from '@/lib/store'
 import { faultRecordings, replayFault } from '../../support/history/recordedFaults'
@@ -217,4 +218,36 @@ it('gives the silence of a stopped member one duration, although its log shows i
   const range = { cluster: cluster.name, from: String(fromMs), to: String(toMs) }
   const { items } = await db.incidents({ reader: db.reader, nowMs: toMs, version: '' }, range)
   expect(new Set(JSON.stringify(items).match(/did not respond for [\d.]+ s/g)).size).toBe(1)
+})
+
+describe('leases after a loss of the quorum for 20 s', () => {
+  const lost = { lanes: lostUntil(80), election: { atMs: at(80), leaderlessMs: 20_000 } }
+
+  // A new leader renews every lease, so that of a client which has given up expires one lifetime later.
+  it('are counted if they expire one such pause later', async () => {
+    const expired = (member: string, seconds: number) => (member === 'm1' && seconds === 105 ? 5 : 0)
+    expect((await incidentOf({ ...lost, expired })).impact.summary).toMatch(/, and 5 leases expired\.$/)
+  })
+
+  it.each([
+    ['until that time has been scraped', { ...lost, now: 95 }],
+    [
+      'if the leader is unknown',
+      { ...lost, election: null, expired: (member: string) => (member === 'm1' ? null : 0) },
+    ],
+  ])('are not mentioned %s', async (_, scenario) => {
+    expect((await incidentOf(scenario)).impact.summary).not.toContain('lease')
+  })
+})
+
+it.each([
+  ['a loss that lasts', { level: 'unavailable', writePause: { count: 1, longestMs: 15_000, precision: 'at-least' } }],
+  ['rejected writes', { level: 'unavailable', harm: 'rejected-writes' }],
+  ['wrong data', { level: 'unknown', harm: 'wrong-data' }],
+])('a long incident reports %s instead of an earlier, longer pause', async (_, impact) => {
+  const { id, from, to, markdown, ...diagnosis } = await incidentOf({ lanes: lostUntil(100), election: null })
+  const record = { id, fromMs: 0, toMs: 1, isOpen: true, assessments: [], diagnosis }
+  const sighting = { fromMs: 10_000_000, toMs: 11_000_000, isOpen: true, hasStart: false }
+  const found = { ...diagnosis, impact: { ...impact, members: [], summary: 'New.' } }
+  expect(developed(record, sighting, found, 11_000_000).diagnosis.impact.summary).toBe('New.')
 })

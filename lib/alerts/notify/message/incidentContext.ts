@@ -4,6 +4,7 @@ import { faultLine, faultText, lastingFaults, progressText } from '../../../form
 import { needsRecovery } from '../../../format/recovery/needsRecovery'
 import { formatSpan } from '../../../format/units'
 import { criticalFaultsOf, hasSubject } from '../../../incidents/faultEnds'
+import { rejectedWritesText } from '../../../incidents/impact/impactOf'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { hasCauseEnded } from '../incidents/corrections'
 import { faultsOfCause, isRepaired, type PresentIncident } from '../incidents/presentIncident'
@@ -167,8 +168,10 @@ const linesOf = (faults: readonly IncidentFault[], nowMs: number) =>
 /** The advice for a condition that has ended can contradict the repair that is under way. */
 function withoutAdvice(incident: Incident): Incident {
   const nextStep = 'This condition has ended. Open the incident to see what is left to do.'
+  const { impact } = incident
   return {
     ...incident,
+    impact: impact.harm === 'rejected-writes' ? { ...impact, summary: rejectedWritesText } : impact,
     causes: incident.causes.map((cause) => ({ ...cause, check: null, nextStep, firstStep: nextStep })),
   }
 }
