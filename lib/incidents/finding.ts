@@ -88,6 +88,8 @@ export interface Finder {
   readonly isChronic?: true
   /** The condition comes and goes. Whatever begins while it is expected back belongs to its incident. */
   readonly isRecurrent?: true
+  /** True if the step prevents a return of the fault, so that a message still gives it once the member is back. */
+  readonly isPreventive?: true
   /** Each finding is an incident of its own. It neither explains nor hides a problem that occurs at the same time. */
   readonly isSeparate?: true
   /** The condition affects every member, whichever members it names. */

@@ -24,6 +24,7 @@ export const memberCrash: Detector = {
   electionCause: null,
   explains: [memberFailure],
   quietWhen: {},
+  isPreventive: true,
   effectOf: [
     'restart-loop',
     'failed-start',

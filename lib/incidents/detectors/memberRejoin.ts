@@ -33,6 +33,7 @@ export const memberRejoin: Detector = {
   explains: [memberFailure, lostLeader, appliedLag],
   quietWhen: {},
   isRecurrent: true,
+  isPreventive: true,
   effectOf: ['peer-tls', 'cpu-starvation', 'slow-disk', 'defragmentation', 'fd-exhaustion', 'restart-loop'],
   detect(timeline) {
     const all = forcedElectionsOf(timeline)

@@ -85,4 +85,6 @@ export function explainsAsStated(
 /** Whether a cause of this kind means that its members have failed, unlike a slow disk. */
 export const explainsFailure = (kind: string) => isDetected(kind) && detectorOf[kind].explains.includes(memberFailure)
 
+export const hasPreventiveStep = (kind = '') => isDetected(kind) && detectorOf[kind].isPreventive === true
+
 const isDetected = (kind: string): kind is keyof typeof detectorOf => Object.hasOwn(detectorOf, kind)

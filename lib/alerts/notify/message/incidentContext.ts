@@ -7,6 +7,7 @@ import { criticalFaultsOf, hasSubject } from '../../../incidents/faultEnds'
 import { rejectedWritesText } from '../../../incidents/impact/impactOf'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { hasCauseEnded } from '../incidents/corrections'
+import { hasPreventiveStep } from '../incidents/explains'
 import { faultsOfCause, isRepaired, type PresentIncident } from '../incidents/presentIncident'
 import { type Context, correctionOf, type NotifiedAlert } from '../notification'
 import { incidentBrief } from './incidentBrief'
@@ -79,7 +80,8 @@ export function firingIncidentContext(input: Input): Context {
     ([, text]) => text !== incidentDescription,
   )
 
-  const hasNoStep = incident.isRepaired || isDisarmed || (isUpdate && !leadsOn(incident) && hasCauseEnded(incident))
+  const hasEnded = incident.isRepaired || isDisarmed || (isUpdate && !leadsOn(incident) && hasCauseEnded(incident))
+  const hasNoStep = hasEnded && !hasPreventiveStep(cause?.kind)
   const shown = hasNoStep ? withoutAdvice(incident) : incident
   const recovery = incident.to === null && !incident.isRepaired && needsRecovery(incident)
   const heading = [
@@ -98,7 +100,7 @@ export function firingIncidentContext(input: Input): Context {
   const past = faults.filter((fault) => isPast(fault) && !titled.includes(fault))
   const inTitle = progress ? [...progress.ended, ...lasting] : titled
   const step = cause && {
-    faults: idsOf(leading),
+    faults: hasEnded ? [] : idsOf(leading),
     // The step for the network between all members names none of them.
     members: cause.stepKind === 'network' ? [] : cause.members,
     pausesMember: cause.pausesMember === true,
