@@ -1,6 +1,6 @@
 import type { IncidentFault } from '../contract'
 import { removalText } from './endReasons'
-import { formatSpan } from './units'
+import { formatDuration, formatSpan } from './units'
 
 /** Describes the faults of an incident, each with its own state and duration. */
 
@@ -63,8 +63,9 @@ export const faultText = (fault: IncidentFault) => phrasesOf(fault)[fault.to ===
 
 /** Returns "for 5 min" while a fault lasts, and otherwise how long it lasted. */
 export function faultDuration({ from, to, isEndUnseen, isRemoved }: IncidentFault, nowMs: number): string {
-  const length = formatSpan(Math.max(0, (to === null ? nowMs : Date.parse(to)) - Date.parse(from)))
-  if (to === null) return `for ${length}`
+  if (to === null) return `for ${formatSpan(Math.max(0, nowMs - Date.parse(from)))}`
+  // As in the impact and the evidence, which give the same length.
+  const length = formatDuration(Math.max(0, Date.parse(to) - Date.parse(from)))
   if (isRemoved) return `${length}, until its removal`
   return isEndUnseen ? `at least ${length}, its end was not seen` : `lasted ${length}`
 }
@@ -91,7 +92,8 @@ export function progressText(
     return fault.kind === 'nospace' && hasNoQuorum ? 'The NOSPACE alarm is cleared' : phrasesOf(fault).over
   }
   const ended = faults.filter(({ id, to }) => to !== null && [...news.ended, ...news.begun].includes(id))
-  if (ended.length + lasting.length === 0) return undefined
+  // The titles of several findings read as rivals. The message then has the first cause, and lists the others.
+  if ([...ended, ...lasting].every(({ kind }) => kind === 'other')) return undefined
   const over = ended.map(overText)
   // A detector's title can fill a whole line.
   const shortOver = ended.filter(({ kind }) => kind !== 'other').map(overText)

@@ -47,12 +47,13 @@ const briefLoss = undisturbed(namesOf(3), [
 
 it('pages as critical for a loss of the quorum that is over, with the title and the step of what is left', async () => {
   const [page, update, end] = await chatOf(briefLoss)
-  expect(page.title).toMatch(/^\[critical\] prod: m2 down.*\. The quorum was lost for (19|2\d) s$/)
+  expect(page.title).toMatch(/^\[critical\] prod: m2 down.*\. The quorum was lost for (19|2\d)(\.\d)? s$/)
   expect(page.text).toMatch(/^Next: Check that the host of m2 is up/m)
   expect(page.text).not.toContain('recover')
+  expect(page.text).toContain(`Writes stopped for about ${/for ([\d.]+ s)$/.exec(page.title)[1]}`)
   expect(update.title).toBe('[UPDATE] prod: The quorum is back. m2 is still down.')
   expect(end.text).toMatch(/^\[RESOLVED\] prod: m2 down.*\n.* 13:00 to 13:04 UTC/)
-  expect(end.text).toContain(`The quorum was lost (lasted ${/for (\d+ s)$/.exec(page.title)[1]})`)
+  expect(end.text).toContain(`The quorum was lost (lasted ${/for ([\d.]+ s)$/.exec(page.title)[1]})`)
 })
 
 it('rewrites a page that waits for its receiver', async () => {

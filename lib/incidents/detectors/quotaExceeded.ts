@@ -23,7 +23,7 @@ function withFreeSpace(timeline: Timeline, alarm: TimeSpan) {
     .sort((a, b) => b.size / b.quota - a.size / a.quota)
   if (!(size < quota * limits.quotaShare.disarm)) return null
   return {
-    title: 'The NOSPACE alarm is still active',
+    title: 'NOSPACE alarm after the space was freed',
     summary: `Space is available, but etcd rejects writes until you disarm the alarm. The database has ${formatBytes(size)}, and the quota is ${formatBytes(quota)}.`,
     nextStep: `Run \`${etcdctlAtMember} alarm disarm\`.`,
     stepKind: 'disarm',

@@ -2,7 +2,7 @@ import type { AlertRuleInput, Cluster, Incident, IncidentFault } from '../../../
 import { removalText } from '../../../format/endReasons'
 import { faultLine, faultText, lastingFaults, progressText } from '../../../format/incidentFaults'
 import { needsRecovery } from '../../../format/recovery/needsRecovery'
-import { formatSpan } from '../../../format/units'
+import { formatDuration } from '../../../format/units'
 import { criticalFaultsOf, hasSubject } from '../../../incidents/faultEnds'
 import { rejectedWritesText } from '../../../incidents/impact/impactOf'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
@@ -161,7 +161,7 @@ const lengthMsOf = ({ from, to }: IncidentFault) => Date.parse(to ?? from) - Dat
 
 const leadsOn = ({ leading }: PresentIncident) => lastingFaults(leading).length > 0
 
-const pastText = (fault: IncidentFault) => `${faultText(fault)} for ${formatSpan(lengthMsOf(fault))}`
+const pastText = (fault: IncidentFault) => `${faultText(fault)} for ${formatDuration(lengthMsOf(fault))}`
 
 /** One line, because what has ended must not displace what lasts. */
 const linesOf = (faults: readonly IncidentFault[], nowMs: number) =>
