@@ -2,7 +2,15 @@ import { dayMs } from '../../core/time/lengths'
 import { severityRank } from '../../format/severity'
 import { incidentRule } from '../builtin/memberRules'
 import { defaultGroupIntervalMs, type GroupDocument, type GroupMember, type GroupRules } from './groupDocument'
-import { type Causes, isSameCause, isWorse, settleMs, stepSettleMs, unknownCause } from './incidents/corrections'
+import {
+  type Causes,
+  isFadingCause,
+  isSameCause,
+  isWorse,
+  settleMs,
+  stepSettleMs,
+  unknownCause,
+} from './incidents/corrections'
 import { faultNewsTime, newFailureTime, updateAllowedTime } from './incidents/faultNews'
 import type { NotificationReason } from './notification'
 import { causesStatedFor, highestRank, knownRankOf, lastMessageOf } from './statements'
@@ -88,9 +96,10 @@ function flushTime(group: GroupDocument, unsent: Members, rules: GroupRules, cau
   )
   if (!members.some(({ alert }) => alert.firing) && (isFinal || wasPartlyRepaired(group))) return newsSinceMs
   // The alerts of an incident that is over resolve one by one. The channel gets one resolution, and no milder alert.
-  const isFading = members.some(
-    ({ alert }) => causes?.get(alert.id)?.hasEnded && knownRankOf(alert, group) > severityRank[alert.severity],
-  )
+  const isFading = members.some(({ alert }) => {
+    const cause = causes?.get(alert.id)
+    return cause !== undefined && isFadingCause(cause) && knownRankOf(alert, group) > severityRank[alert.severity]
+  })
   // An alert that has joined an incident ends first. Sent by itself, it would come with the incident's outdated text.
   const isAhead =
     unsent.every(({ alert }) => !alert.firing && alert.rule !== incidentRule) &&

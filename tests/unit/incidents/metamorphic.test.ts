@@ -305,7 +305,10 @@ describe('less evidence', () => {
           .flatMap(({ causes }) => causes)
           .flatMap(({ confidence, kind, members, damagedMemberIds = [] }) => [
             ...(confidence === 'confirmed'
-              ? (members.length > 0 ? members : ['all']).map((one) => `confirmed ${kind} on ${one}`)
+              ? // The alarm of any member rejects the writes of all, and a log need not say whose it is.
+                [...members, ...(members.length === 0 || kind === 'quota-exceeded' ? ['all'] : [])].map(
+                  (one) => `confirmed ${kind} on ${one}`,
+                )
               : []),
             ...damagedMemberIds.map((id) => `${id} is damaged`),
           ]),

@@ -68,6 +68,10 @@ export function currentCauseOf(incident: RecentIncident, nowMs: number): Current
   return { kind, members: members.toSorted(), title, stepKind, isOver, hasEnded, elections, separate, faults }
 }
 
+/** Whether only the wait for a recurrence can be left of an incident. */
+export const isFadingCause = ({ hasEnded, faults = [] }: CurrentCause) =>
+  hasEnded || (faults.length > 0 && faults.every(({ to }) => to !== null))
+
 export const isSameCause = (a: Fault, b: Fault) =>
   a.kind === b.kind && `${a.members.toSorted()}` === `${b.members.toSorted()}`
 

@@ -34,6 +34,8 @@ export const isRepaired = (fault: IncidentFault) =>
 export function faultsOfCause(cause: IncidentCause | undefined, faults: readonly IncidentFault[]): IncidentFault[] {
   if (cause === undefined) return []
   const ids = faultIdsOf(cause)
+  // A removal does not end the change that it is.
+  if (cause.kind === 'membership-change' && faults.some(({ id, isRemoved }) => isRemoved && ids.includes(id))) return []
   const whole = faults.filter(({ id }) => id === ids.join())
   if (cause.kind === 'unknown') return faults.filter(({ title }) => title === cause.title)
   return whole.length > 0 ? whole : faults.filter(({ id }) => ids.includes(id))
@@ -56,7 +58,8 @@ export function presentIncident(
   const caution = isObserved ? (pauseCaution(present.members) ?? undefined) : record.diagnosis.caution
   const whole = incidentOf({ ...record, diagnosis: { ...record.diagnosis, caution } })
   const { faults: stored = [] } = whole
-  const asNow = (fault: IncidentFault) => (fault.to === timeOf(nowMs) ? withObservedEnd(fault, states) : fault)
+  const asNow = (fault: IncidentFault) =>
+    fault.to === timeOf(nowMs) ? withObservedEnd(fault, states) : withRemoval(fault, whole, present)
   const faults = record.isOpen ? withPresentEnds(stored, present, nowMs).map(asNow) : stored
   const incident = asOfNow({ ...whole, faults })
   const lasting = lastingFaults(faults)
@@ -108,6 +111,14 @@ function withObservedEnd(fault: IncidentFault, states: readonly MemberStateInter
     fault.kind === 'quorum' ? state === 'leader' : state !== 'down' && state !== 'no-leader'
   const starts = own.filter((row) => works(row) && row.fromMs > Date.parse(fault.from)).map(({ fromMs }) => fromMs)
   return starts.length === 0 ? fault : { ...fault, to: timeOf(Math.min(...starts)) }
+}
+
+/** Without a quorum, the present list of members proves no removal. One that the incident has seen still counts. */
+function withRemoval(fault: IncidentFault, { facts = [] }: Incident, present: Present | null): IncidentFault {
+  const [name = ''] = fault.members
+  if (!isAbsence(fault) || fault.to !== null || roleNow(name, present) !== undefined) return fault
+  const removal = facts.findLast(({ kind, members }) => kind === 'member-removed' && members.includes(name))
+  return removal && removal.from >= fault.from ? { ...fault, to: removal.from, isRemoved: true } : fault
 }
 
 function roleNow(name: string, present: Present | null) {

@@ -14,6 +14,7 @@ import { incidentBrief } from './incidentBrief'
 import { incidentText } from './incidentText'
 import { incidentTitleLength } from './messageText'
 import { needsSpace, shortHealthOf } from './presentState'
+import { shortenNames } from './shorten'
 import { clockIn } from './zonedTime'
 
 /** Words the alert of an incident. Its texts and its `state` are made from the same faults. */
@@ -27,6 +28,8 @@ interface Input {
   readonly timeZone: string | undefined
   readonly nowMs: number
 }
+
+const minTitleLength = 40
 
 const idsOf = (faults: readonly IncidentFault[]) => faults.map(({ id }) => id)
 
@@ -52,7 +55,9 @@ function focusOf({ alert, incident: present, cluster }: Input) {
   const removed = leading.filter(({ isRemoved }) => isRemoved).flatMap(({ members }) => members)
   const isUnseen = leading.some((fault) => fault.isEndUnseen && hasSubject(fault))
   const note = removed.length > 0 ? removalText(removed) : isUnseen ? 'no longer observed' : 'already over'
-  const title = isOver ? `${incident.title} (${note})` : incident.title
+  // A title is cut at its end, where the note must stay.
+  const room = incidentTitleLength - `[critical] ${cluster.name}:  (${note})`.length
+  const title = isOver ? `${shortenNames(incident.title, Math.max(room, minTitleLength))} (${note})` : incident.title
   return {
     incident,
     isOver: isOver && !isUnseen,
@@ -60,7 +65,7 @@ function focusOf({ alert, incident: present, cluster }: Input) {
     title: [title, ...passed.map(pastText)].join('. '),
     titled: [...leading, ...passed],
     // The end of a critical alert names the critical part, even if the rest goes on.
-    end: { title: isRest && !isOver ? whole.title : title, faults: critical.length > 0 ? critical : leading },
+    end: { title: isRest ? whole.title : incident.title, faults: critical.length > 0 ? critical : leading },
   }
 }
 
@@ -101,8 +106,8 @@ export function firingIncidentContext(input: Input): Context {
   const inTitle = progress ? [...progress.ended, ...lasting] : titled
   const step = cause && {
     faults: hasEnded ? [] : idsOf(leading),
-    // The step for the network between all members names none of them.
-    members: cause.stepKind === 'network' ? [] : cause.members,
+    // These steps bring no particular member back.
+    members: cause.stepKind === 'network' || hasPreventiveStep(cause.kind) ? [] : cause.members,
     pausesMember: cause.pausesMember === true,
     caution: (cause.pausesMember && incident.caution?.kind) || null,
   }

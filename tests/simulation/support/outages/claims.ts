@@ -111,7 +111,9 @@ export function wrongTimes(run: Run): string[] {
   const { truth, requests, startMs } = run
   const { isBroken, isEverBroken } = truthOf(truth)
   const secondOf = (time: string) => (Date.parse(time) - startMs) / 1_000
-  const around = (at: number): Period => ({ from: at - notice / 2, to: at + notice / 2 })
+  const around = (at: number): Period => ({ from: at - 15, to: at + 15 })
+  // An absence that is too short to be a fault can still begin or end an incident.
+  const brieflyAway = truth.faults.filter(({ from, to }) => to - from < 15).map(subjectOf)
   const isSeen = (at: number) => !truth.restarts.some((one) => overlaps(one, around(at)))
   /** Whether the subject, or the quorum that it needs, began or ceased to be broken at about that time. */
   const turns = (subject: Subject, time: string, toBroken: boolean) =>
@@ -136,7 +138,7 @@ export function wrongTimes(run: Run): string[] {
       const isDated = (time: string, field: 'from' | 'to') =>
         titled.some((one) =>
           state.faults.length === 1 && isState(one)
-            ? turns(subjectsOfFault(one)[0], time, field === 'from')
+            ? [subjectsOfFault(one)[0], ...brieflyAway].some((subject) => turns(subject, time, field === 'from'))
             : state.faults.length === 1 || one[field] === time,
         )
       const hasOwnTimes =
