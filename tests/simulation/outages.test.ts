@@ -18,7 +18,8 @@ function seeds(): number[] {
 /** Plays a schedule that must break no requirement, and returns what the chat has received. */
 async function chatOf(schedule: Schedule, seed = 0) {
   const run = await runOutages(schedule, seed)
-  expect(violationsOf(run), transcriptOf(run)).toEqual([])
+  const violations = violationsOf(run)
+  expect(violations, [...violations, transcriptOf(run)].join('\n')).toEqual([])
   return chatMessages(run.requests)
 }
 

@@ -217,8 +217,9 @@ function wrongReceiverStates(run: Run): string[] {
 function differingChats({ truth, requests }: Run): string[] {
   const isRetried = (at: number) => truth.receiverOutages.some(({ from, to }) => from <= at && at < to + retryDelay)
   const subjectIn = ({ title }) => title.replace(/^\[(FIRING:\d+|critical|warning)\]/, '').slice(0, 60)
+  // A program's resolution waits for the page of a successor, which is checked every five seconds.
   const isAmong = (one, others) =>
-    others.some((other) => Math.abs(other.at - one.at) < 2 && subjectIn(other) === subjectIn(one))
+    others.some((other) => Math.abs(other.at - one.at) < 7 && subjectIn(other) === subjectIn(one))
   const [chat, hook] = [chatMessages(requests), messagesOf(requests)]
   // A program gets an end later while its successor is still to be sent, which divides the message.
   const isSplit = ({ reason, alerts }: Message) =>
