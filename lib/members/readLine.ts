@@ -21,3 +21,7 @@ export function readLine({ atMs, kind, fields }: Pick<LogEntry, 'atMs' | 'kind' 
   if (kind === 'late-heartbeat') return { atMs, kind, tookMs }
   return { atMs, kind, peer, term, ...(kind === 'configuration' && { voters, learners }) }
 }
+
+/** Whether a peer rejected the cluster ID of the member that logged this. Any stranger can cause the other mismatches. */
+export const isOwnMismatch = ({ kind, message }: Pick<LogEntry, 'kind' | 'message'>) =>
+  kind === 'cluster-mismatch' && message.startsWith('request sent was ignored')

@@ -1,5 +1,6 @@
 import { type Scrape, scrapedClusterFacts, scrapedFacts, seriesIn } from '../../collector/survey/scrapedFacts'
 import type { CheckResult, DoctorReport } from '../../contract'
+import { listText } from '../../core/text/listText'
 import { type Facts, type MemberFacts, withoutUnknown } from '../../doctor/facts'
 import { runChecks } from '../../doctor/runChecks'
 import { takenAt } from './lastScrape'
@@ -76,15 +77,21 @@ function fileFacts(all: Joined, others: Joined, nowMs: number): Facts {
   })
   const logged = [...voters, ...learners]
   const matchesLog = logged.length === members.length && members.every(({ id = '' }) => logged.includes(id))
+  const ignored = current.filter(({ isIgnored }) => isIgnored).map(({ name }) => name)
+  // A member list can name the members of another cluster, and then says nothing about who votes together.
+  const isOneCluster = ignored.length === 0 && new Set(current.flatMap(({ clusterId }) => clusterId ?? [])).size <= 1
   const scrapes = current.flatMap(({ scrape }) => (scrape ? [takenAt(scrape, nowMs)] : []))
   return {
     nowMs,
     origin: 'files',
     members,
-    problems: others.flatMap(({ name, problem }) => (problem ? `${name} ${problem}.` : [])),
+    problems: [
+      ...others.flatMap(({ name, problem }) => (problem ? `${name} ${problem}.` : [])),
+      ...(ignored.length > 0 ? [`A peer with another cluster ID ignored the requests of ${listText(ignored)}.`] : []),
+    ],
     alarms: current.flatMap(({ alarms = [] }) => alarms),
     notes: [],
-    isComplete: matchesLog || current.every(({ isListed }) => isListed),
+    isComplete: isOneCluster && (matchesLog || current.every(({ isListed }) => isListed)),
     ...clusterFactsOf(scrapes, members.filter(({ isUnstarted }) => !isUnstarted).length),
   }
 }

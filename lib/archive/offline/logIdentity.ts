@@ -1,4 +1,5 @@
 import { memberIdOf } from '../../members/identity'
+import { isOwnMismatch } from '../../members/readLine'
 import type { LogEntry } from '../../store'
 import type { MemberFacts } from './memberFacts'
 
@@ -24,8 +25,14 @@ export function placeOf(fileName: string) {
 
 const urlsIn = (text = '') => text.match(/\w+:\/\/[^\s,]+/g) ?? []
 
+/** The text formats name the member's own cluster as it starts, and in both messages about a mismatch. */
+const ownClusterId = /(?:starting member \w+ in cluster |cluster ID mismatch.*(?:want |local=))([0-9a-f]{1,16})\b/
+
 export class LoggedIdentities {
-  readonly own: { name?: string | undefined; clientUrls?: string[]; peerUrls?: string[] } = {}
+  readonly own: { name?: string | undefined; clientUrls?: string[]; peerUrls?: string[] } & Pick<
+    MemberFacts,
+    'clusterId' | 'isIgnored'
+  > = {}
   readonly peers = new Map<string, MemberFacts>()
   /** The names in --initial-cluster, by peer URL. */
   readonly #configured = new Map<string, string>()
@@ -40,6 +47,11 @@ export class LoggedIdentities {
     }
     const published = message.includes('publish') && /\{Name:([\w.-]{1,128}) ClientURLs:\[(.*?)\]\}/.exec(line)
     if (published) Object.assign(this.own, { name: published[1], clientUrls: urlsIn(published[2]) })
+    const clusterId = details['local-member-cluster-id'] ?? details['cluster-id'] ?? ownClusterId.exec(message)?.[1]
+    if (clusterId && clusterId !== '0') this.own.clusterId = clusterId
+    if (isOwnMismatch({ kind, message })) this.own.isIgnored = true
+    // A mismatch that outlasts either of these is logged again at once.
+    else if (kind === 'ready' || kind === 'leader-elected') this.own.isIgnored = false
     if (kind === 'stopped') this.own.name ??= details.name
     if (details['initial-advertise-peer-urls']) this.own.peerUrls = urlsIn(details['initial-advertise-peer-urls'])
     if (!/^(added|removed|recovered\/added) (member|remote peer)/.test(message)) return

@@ -28,6 +28,10 @@ export interface MemberFacts extends Identity {
   /** True if a saved member list has this member. */
   isListed?: boolean
   problem?: string | undefined
+  /** The last ID that its log gives for its own cluster. */
+  clusterId?: string
+  /** True if its log ends while a peer ignores it because of that ID. */
+  isIgnored?: boolean
   /** The target under which a metrics file has the samples. It is the file's name if they have no target label. */
   instance?: string
   /** When the member started with an empty data directory. */

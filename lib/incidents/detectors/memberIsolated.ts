@@ -1,11 +1,12 @@
 import { listText } from '../../core/text/listText'
 import { lengthOf, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
+import { isOwnMismatch } from '../../members/readLine'
 import { without } from '../../members/stateSpans'
 import { appliedLag, lostLeader, memberFailure } from '../explainedInputs'
 import { compareWithBaseline, type Detector, logClue, metricClue, type SharedFault, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
-import { isOwnMismatch, linesIn, textOf } from '../timeline/logLines'
+import { linesIn, textOf } from '../timeline/logLines'
 import { leaderlessSpans, receivingPeers } from '../timeline/outages'
 import { raftTrafficBytes, stepMs } from '../timeline/sampleGrid'
 import { middle, type Timeline } from '../timeline/timeline'
@@ -68,6 +69,7 @@ export const memberIsolated: Detector = {
     'fd-exhaustion',
     'restart-loop',
     'member-rejoin',
+    'cluster-mismatch',
   ],
   detect: (timeline) =>
     exclusionsOf(timeline)

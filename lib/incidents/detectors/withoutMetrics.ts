@@ -4,11 +4,11 @@ import { hullOf, lengthOf, widened } from '../../core/time/timeSpan'
 import { etcdctlAtMember } from '../../format/clusterCommands'
 import { defragmentWarning } from '../../format/defragmentWarning'
 import { formatBytes, formatDuration, plural } from '../../format/units'
+import { isOwnMismatch } from '../../members/readLine'
 import { type Clue, type Finder, logClue, type Suspicion } from '../finding'
 import { episodesOfLines, sustainedMs } from '../timeline/episodes'
 import {
   heaviest,
-  isOwnMismatch,
   isSlowRequest,
   linesIn,
   remoteHostOf,
@@ -247,10 +247,18 @@ export const withoutMetrics: readonly Finder[] = [
       const loggers = [...new Set(lines.map(({ member }) => member))]
       // Each side rejects the other, so the smaller one has left the cluster.
       const members = (peers.length > 0 && peers.length < loggers.length ? peers : loggers).sort()
+      const during = { ...widened(spanOfLines(lines), 1_000), members }
+      const elections =
+        linesIn(timeline, during, 'leader-elected').length > 0 ? [] : linesIn(timeline, during, 'election-started')
+      const campaigns = [...groupBy(elections, ({ member }) => member)].map(
+        ([member, own]) => ` ${member} started ${plural(own.length, 'election')} without finding a leader.`,
+      )
       return {
         members,
+        // A restore causes a brief mismatch, which must not notify. But an excerpt of a lasting one is as brief.
+        opens: lengthOf(spanOfLines(lines)) >= sustainedMs ? 'warning' : 'info',
         title: `${listText(members)} and the other members have different cluster IDs`,
-        summary: `The peers of ${names} ignored its requests, because they belong to another cluster.`,
+        summary: `The peers of ${names} ignored its requests, because they belong to another cluster.${campaigns.join('')}`,
         nextStep: `Keep clients away from ${listText(members)}, and check its data directory and \`--initial-cluster\`.`,
       }
     },

@@ -1,9 +1,9 @@
 import { logKinds } from '../../contract/clusters/logKinds'
 import { groupBy } from '../../core/groupBy'
 import { chained, hullOf, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
+import { isOwnMismatch } from '../../members/readLine'
 import type { ClusterRef, StoreReader } from '../../store/store'
 import type { Symptom } from '../symptoms'
-import { isOwnMismatch } from '../timeline/logLines'
 import { baselineMs } from '../timeline/timeline'
 import { patternOf, readWarnings, rootErrorOf } from './warnings'
 

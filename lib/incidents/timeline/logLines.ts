@@ -87,10 +87,6 @@ export function systemErrorsOf(
   return logLines.filter((line) => line.kind === kind || (reporting.includes(line.kind) && text.test(textOf(line))))
 }
 
-/** Whether a peer rejected the cluster ID of the member that logged this. Any stranger can cause the other mismatches. */
-export const isOwnMismatch = ({ kind, message }: Pick<TimelineLogLine, 'kind' | 'message'>) =>
-  kind === 'cluster-mismatch' && message.startsWith('request sent was ignored')
-
 /** Maintenance calls, such as a defragmentation, are logged in the same way but are meant to take long. */
 export const isSlowRequest = ({ kind, fields: { operation = '' } }: TimelineLogLine) =>
   kind === 'slow-apply' || (kind === 'slow-call' && /^(range|put|txn|delete_range|lease_\w+)$/.test(operation))

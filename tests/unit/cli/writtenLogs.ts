@@ -49,3 +49,7 @@ export const logOf = (name: string, ...lines: ReturnType<typeof line>[]) =>
     .sort((a, b) => a.seconds - b.seconds)
     .map(({ text }) => text)
     .join('\n')
+
+/** Writes a line in the text format of etcd 3.4. */
+export const textLine = (seconds: number, level: string, text: string) =>
+  `${new Date(startMs + seconds * 1000).toISOString().replace('T', ' ').replace('Z', '000')} ${level} | ${text}`
