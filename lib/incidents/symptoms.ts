@@ -3,7 +3,7 @@ import { classificationOf } from '../contract/clusters/leaderTransition'
 import { listText } from '../core/text/listText'
 import { chained, hullOf, lengthOf, overlaps, type TimeSpan } from '../core/time/timeSpan'
 import { formatDuration, formatShare, plural } from '../format/units'
-import { quorumLossesOf } from './detectors/quorumLost'
+import { crashLossesOf, quorumLossesOf } from './detectors/quorumLost'
 import { errorSurgesOf, errorsText } from './detectors/rejectedRequests'
 import { trafficDropsOf } from './detectors/trafficDrop'
 import { isUnmeasured } from './detectors/withoutMetrics'
@@ -48,8 +48,8 @@ const slowReadS = 0.2
 export const symptomLimits: QuietLimits = { readLatency: below(slowReadS / 4), readProbes: always }
 
 export function symptomsOf(timeline: Timeline): Symptom[] {
-  return [slowReads, failedCalls, lostTraffic, slowRaft, loggedDelays, absences, elections].flatMap((find) =>
-    find(timeline),
+  return [slowReads, failedCalls, lostTraffic, slowRaft, loggedDelays, absences, crashLosses, elections].flatMap(
+    (find) => find(timeline),
   )
 }
 
@@ -207,6 +207,17 @@ function absences(timeline: Timeline): Symptom[] {
     ...symptom('quorum', quorumLossesOf(timeline), timeline.members, 'No member was seen as the leader'),
   ]
 }
+
+const crashLosses = (timeline: Timeline): Symptom[] =>
+  crashLossesOf(timeline).map(({ fromMs, toMs, crashes, voterCount }) => ({
+    kind: 'quorum',
+    fromMs,
+    toMs,
+    members: timeline.members,
+    opens: 'critical',
+    text: `${crashes.length} of ${voterCount} voting members exited.`,
+    pause: { fromMs, toMs, precision: null, isUnended: true },
+  }))
 
 function pauseOfLoss(timeline: Timeline, loss: TimeSpan, beganUnobserved: boolean): Pause {
   const after = { fromMs: loss.toMs + 1, toMs: loss.toMs + 5_000 }

@@ -32,7 +32,7 @@ import { clusterMismatch, membershipChange } from './membership'
 import { memoryGrowth } from './memoryGrowth'
 import { neverFormed } from './neverFormed'
 import { peerLatency } from './peerLatency'
-import { quorumLost } from './quorumLost'
+import { quorumLost, quorumLostInCrashes } from './quorumLost'
 import { quotaExceeded } from './quotaExceeded'
 import { rejectedRequests } from './rejectedRequests'
 import { restartLoop, unverifiedTurns } from './restartLoop'
@@ -115,5 +115,6 @@ export const detectors: readonly Finder[] = [
   unstartedLearner,
   slowScrapes,
   lateHeartbeats,
+  quorumLostInCrashes,
   ...withoutMetrics,
 ]

@@ -3,8 +3,9 @@ import { shortenError } from '../../core/text/shortenError'
 import { chained, hullOf, intersect, lengthOf, overlaps, type TimeSpan } from '../../core/time/timeSpan'
 import { quorumSize } from '../../members/quorum'
 import { memberFailure } from '../explainedInputs'
-import { compareWithBaseline, type Detector, type Step, stateClue } from '../finding'
+import { compareWithBaseline, type Detector, type Finder, logClue, type Step, stateClue } from '../finding'
 import { refusing } from '../timeline/blindness'
+import { type CrashedMajority, crashedMajorityOf } from '../timeline/crashedMajority'
 import { forcersDuring } from '../timeline/forcedElections'
 import { linesIn, textOf } from '../timeline/logLines'
 import { bridgedMs, type MemberHistory } from '../timeline/memberHistory'
@@ -94,6 +95,33 @@ export const quorumLost: Detector = {
         ...(isSilent && signs.length > 0 && { rivals: silenceRivals }),
         ...(obstacles.length > 0 && { title: titleWith(obstacles) }),
         ...(unknown.length > 0 && !isMajorityDown && withUnknown(down, leaderless, unknown, isCertain)),
+      }
+    }),
+}
+
+/** Returns the loss that only the crashes show. One that the states show too has a length, and is `quorumLost`'s. */
+export function crashLossesOf(timeline: Timeline): CrashedMajority[] {
+  const loss = crashedMajorityOf(timeline)
+  return loss === undefined || quorumLossesOf(timeline).some((one) => overlaps(one, loss, minLossMs)) ? [] : [loss]
+}
+
+export const quorumLostInCrashes: Finder = {
+  ...quorumLost,
+  detect: (timeline) =>
+    crashLossesOf(timeline).map(({ crashes, voterCount, ...span }) => {
+      const members = crashes.map(({ member }) => member).sort()
+      const needed = quorumSize(voterCount)
+      const obstacles = obstaclesOf(timeline, members, { ...span, fromMs: crashes[0]?.atMs ?? span.fromMs })
+      const exited = `${listText(members)} exited with an error, and no later start was logged.`
+      return {
+        ...span,
+        members,
+        opens: 'critical',
+        title: obstacles.length > 0 ? titleWith(obstacles) : 'Quorum lost',
+        summary: `${exited} A quorum needs ${needed} of ${voterCount} voting members.${obstacles.map(({ fact }) => ` ${capitalized(fact)}.`).join('')}`,
+        rivals: ['a quick restart whose log is missing', 'Look for later logs of these members.'],
+        nextStep: stepAround(obstacles, members, voterCount - needed) ?? stepFor(timeline, members, span),
+        clues: [{ weight: 0.99, source: 'log', text: exited }, ...crashes.map((line) => logClue(0, line))],
       }
     }),
 }
