@@ -14,12 +14,21 @@ export interface LogTarget {
   readonly kubernetesPrefixes: readonly string[]
 }
 
+export type LineOutcome = 'stored' | 'dropped' | 'duplicates' | 'withoutMessage' | 'outdated'
+
 export interface LogIngest extends Pick<LogParser, 'skipped' | 'assumedZone'> {
-  readonly totals: Readonly<Record<'lines' | 'unrecognized' | 'stored' | 'duplicates' | 'dropped', number>>
+  /** Every line is either in `skipped`, which includes the unrecognized ones, or has one `LineOutcome`. */
+  readonly totals: Readonly<Record<'lines' | 'unrecognized' | LineOutcome, number>>
   /** Why lines were not recognized, if the cause is known. */
   advice(): string | null
-  /** Stores the next lines. Lines older than `sinceMs` are skipped, unless `isLive` marks them as just written. */
-  add(lines: readonly string[], at: { nowMs: number; isLive?: boolean; sinceMs?: number }): Promise<void>
+  /**
+   * Stores the next lines. Lines older than `sinceMs` are skipped, unless `isLive` marks them as just written.
+   * `onEntries` also sees the entries that the store then drops.
+   */
+  add(
+    lines: readonly string[],
+    at: { nowMs: number; isLive?: boolean; sinceMs?: number; onEntries?: (entries: readonly LogEntry[]) => void },
+  ): Promise<void>
   /** Counts a line that was too long to be read. */
   readonly skip: () => void
   /** Saves the log source's line counts and its current error. */
@@ -33,7 +42,7 @@ export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone
   const { store, cluster } = target
   const parser = createLogParser({ member: source.member, timeZone, origin })
   const restrict = keyRestriction(target)
-  const totals = { lines: 0, unrecognized: 0, stored: 0, duplicates: 0, dropped: 0 }
+  const totals = { lines: 0, unrecognized: 0, stored: 0, duplicates: 0, dropped: 0, withoutMessage: 0, outdated: 0 }
   let lastLineMs: number | null = null
   const identified = trackSourceMemberId(source)
   return {
@@ -41,17 +50,22 @@ export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone
     advice: parser.advice,
     assumedZone: parser.assumedZone,
     skipped: parser.skipped,
-    async add(lines, { nowMs, isLive = false, sinceMs = 0 }) {
+    async add(lines, { nowMs, isLive = false, sinceMs = 0, onEntries }) {
       const entries: LogEntry[] = []
       for (let from = 0; from < lines.length; from += linesPerTurn) {
         if (from > 0) await new Promise(setImmediate)
         const parsed = parser.parse(lines.slice(from, from + linesPerTurn), nowMs, isLive)
-        entries.push(...identified(parsed.entries).filter(({ atMs }) => isLive || atMs >= sinceMs))
+        const recent = identified(parsed.entries).filter(({ atMs }) => isLive || atMs >= sinceMs)
+        entries.push(...recent)
+        totals.outdated += parsed.entries.length - recent.length
+        totals.withoutMessage += parsed.withoutMessage
         totals.lines += parsed.lines
         totals.unrecognized += parsed.unrecognized
       }
       if (entries.length === 0) return
-      const result = await store.appendLog(cluster, entries.map(restrict))
+      const restricted = entries.map(restrict)
+      onEntries?.(restricted)
+      const result = await store.appendLog(cluster, restricted)
       for (const count of ['stored', 'duplicates', 'dropped'] as const) totals[count] += result[count]
       lastLineMs = entries.at(-1)?.atMs ?? null
     },

@@ -12,6 +12,7 @@ import { spaceUsage } from '../archive/snapshot/spaceUsage'
 import { systemClock as clock } from '../core/clock'
 import { knownBugs } from '../doctor/knownBugs'
 import { analyzeStored } from '../history/analysis/analyzeStored'
+import { NotableMessages } from '../incidents/evidence/notableMessages'
 import { withMeasurements } from '../query/doctor/recordedFacts'
 import type { FileResult } from '../query/report/fileSections'
 import { reportData } from '../query/report/report'
@@ -56,7 +57,9 @@ export async function analyzeFiles(paths: readonly string[], options: Options) {
       snapshots.push({ name, ...(await withSnapshot(path, reading, spaceUsage)) })
       report(name, 'An etcd snapshot.', true)
     }
-    const found = await importFiles(paths, { ...options, ...target, match, folder, report, onSnapshot })
+    const notable = new NotableMessages()
+    const onLog = () => notable.addLog()
+    const found = await importFiles(paths, { ...options, ...target, match, folder, report, onSnapshot, onLog })
     if (found === null && snapshots.length === 0)
       throw badFile('No etcd log, metrics, configuration, snapshot or etcdctl output was found.')
     const { members = [], unidentified = [], span = null } = found ?? {}
@@ -110,6 +113,7 @@ export async function analyzeFiles(paths: readonly string[], options: Options) {
       unmatched,
       hasTimes: span !== null,
       checks,
+      notable: notable.list(),
     }
     return { ...data, nowMs: clock.nowMs(), input }
   } finally {

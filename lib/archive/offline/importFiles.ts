@@ -1,10 +1,11 @@
 import { listText } from '../../core/text/listText'
 import { dayMs } from '../../core/time/lengths'
 import { hullOf, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
-import { createLogIngest, type LogTarget } from '../../logs/logIngest'
+import { createLogIngest, type LineOutcome, type LogTarget } from '../../logs/logIngest'
 import { assumedZoneText } from '../../logs/parse/times'
 import { describeCluster } from '../../members/describeCluster'
 import type { ObservedMember } from '../../members/observations'
+import type { LogEntry } from '../../store'
 import { badFile } from '../badFile'
 import { estimatesNote, importMetrics, type MetricImportOptions } from '../importMetrics'
 import { defaultReadOptions, type MetricReadOptions } from '../metrics/importedSeries'
@@ -15,9 +16,29 @@ import { logLinesOf, surveyFile } from './surveyFile'
 type Options = InputContext &
   LogTarget &
   Pick<MetricReadOptions, 'match'> &
-  Pick<MetricImportOptions, 'writer' | 'reader' | 'clock'> & { readonly timeZone: string | undefined }
+  Pick<MetricImportOptions, 'writer' | 'reader' | 'clock'> & {
+    readonly timeZone: string | undefined
+    /** Returns the function that receives the entries of the next log. */
+    readonly onLog: () => (entries: readonly LogEntry[]) => void
+  }
 
 const maxLogAgeMs = 90 * dayMs
+
+const outcomeTexts: Record<LineOutcome, string> = {
+  stored: 'used',
+  dropped: 'repetitive',
+  duplicates: 'identical to an earlier line',
+  withoutMessage: 'without a message of their own',
+  outdated: 'before the last 90 days of the logs',
+}
+
+function outcomesText(totals: Readonly<Record<string, number>>): string {
+  const counts = Object.entries(outcomeTexts).flatMap(([outcome, text]) => {
+    const count = totals[outcome] ?? 0
+    return count > 0 || outcome === 'stored' ? `${count.toLocaleString('en-US')} ${text}` : []
+  })
+  return listText(counts)
+}
 
 /** Imports one cluster's files into an empty database. Returns null if none describes a member. The span is null if no file has times. */
 export async function importFiles(paths: readonly string[], options: Options) {
@@ -77,15 +98,12 @@ export async function importFiles(paths: readonly string[], options: Options) {
         const member = joined.find(({ sources }) => sources.includes(facts))?.name
         if (member === undefined || facts.log === undefined) continue
         const ingest = createLogIngest(options, { member, type: 'import', name: '' }, timeZone, facts.log.origin)
+        const onEntries = options.onLog()
         for await (const lines of logLinesOf(file, options, 'Importing', ingest.skip))
-          await ingest.add(lines, { nowMs, sinceMs: logged.fromMs })
-        const { stored, dropped } = ingest.totals
-        const cut = facts.log.events.some(({ atMs }) => atMs < logged.fromMs)
-          ? ' Lines before the last 90 days of the logs were skipped.'
-          : ''
+          await ingest.add(lines, { nowMs, sinceMs: logged.fromMs, onEntries })
         const zone = ingest.assumedZone()
         const assumed = zone === null ? '' : ` The log ${assumedZoneText(zone, 'pass it with --time-zone')}`
-        const counts = `Log lines of ${member}: ${stored} used and ${dropped} repetitive.${cut}${assumed}`
+        const counts = `Log lines of ${member}: ${outcomesText(ingest.totals)}.${assumed}`
         report(file.name, ingest.skipped.after(counts), true)
       }
       for (const sentence of skipped.sentences()) report(file.name, sentence, true)

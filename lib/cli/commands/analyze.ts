@@ -64,7 +64,7 @@ export const analyze = command(
     runWithCleanup(abort, async () => {
       const { analyzeFiles } = await import('../../runtime/analyzeFiles')
       const { reportPage } = await import('../../query/report/reportPage')
-      const { scopeOfInput } = await import('../../query/report/fileSections')
+      const { notableHeading, notableText, scopeOfInput } = await import('../../query/report/fileSections')
       const { data: timeZone, error } = (await import('../../contract')).logTimeZone.optional().safeParse(zone)
       if (error) throw badRequest('time-zone', `--time-zone must be ${error.issues[0]?.message}.`)
       const data = await analyzeFiles(paths, {
@@ -102,6 +102,8 @@ export const analyze = command(
       }
       const omitted = data.ranked.length - data.described.length
       if (omitted > 0) await terminal.write(`\nThe report lists ${omitted} more, which did less harm.\n`)
+      const notable = data.input.notable.map((one) => `  ${data.mask(notableText(one))}\n`)
+      if (notable.length > 0) await terminal.write(visibleLines(`\n${notableHeading}:\n${notable.join('')}`))
       // A directory or an archive usually has other files too.
       const unread = data.input.files.filter(({ name, isRead }) => !isRead && paths.includes(name))
       if (unread.length === 0) return undefined

@@ -106,19 +106,22 @@ function scoreOf({ sample, lines, expected }: Group, isRoutine: (line: LogEntry)
   return doublings * levelWeights[sample.level] * (isSpecific ? 2 : isDelay(sample) ? 0.5 : 1)
 }
 
+export function quoteOfMessage(sample: LogEntry): string {
+  // The key, user and client differ from line to line, and a report could not recognize them to mask them.
+  const { key, isKeyHidden, remote, user, peer, error, ...fields } = sample.fields
+  const facts = rootErrorOf(sample) === null || isLarge(sample) ? logFacts({ message: sample.message, fields }) : ''
+  return shortenError(facts === '' ? textOf(sample) : `${textOf(sample)} [${facts}]`, maxQuoteLength)
+}
+
 function describe(
   { sample, lines, countBefore, score }: Group & { score: number },
   during: Warnings,
   names: ReadonlyMap<string, string>,
 ): LogGroup {
   const named = (id: string) => (names.has(id) && names.get(id) !== id ? `${id} (${names.get(id)})` : id)
-  // The key, user and client differ from line to line, and a report could not recognize them to mask them.
-  const { key, isKeyHidden, remote, user, peer, error, ...fields } = sample.fields
-  const facts = rootErrorOf(sample) === null || isLarge(sample) ? logFacts({ message: sample.message, fields }) : ''
-  const quote = shortenError(facts === '' ? textOf(sample) : `${textOf(sample)} [${facts}]`, maxQuoteLength)
   const peers = [...new Set(lines.flatMap(({ fields }) => fields.peer ?? []))]
   return {
-    text: quote.replace(/\b[0-9a-f]{12,16}\b/g, named),
+    text: quoteOfMessage(sample).replace(/\b[0-9a-f]{12,16}\b/g, named),
     level: sample.level,
     members: [...new Set(lines.map(({ member }) => member))].sort(),
     peers: peers

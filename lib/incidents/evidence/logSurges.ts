@@ -5,7 +5,7 @@ import { isOwnMismatch } from '../../members/readLine'
 import type { ClusterRef, StoreReader } from '../../store/store'
 import type { Symptom } from '../symptoms'
 import { baselineMs } from '../timeline/timeline'
-import { patternOf, readWarnings, rootErrorOf } from './warnings'
+import { isAboutDelay, patternOf, readWarnings, rootErrorOf } from './warnings'
 
 /** Finds errors that etcd has begun to log repeatedly. They open an incident if nothing else does (ADR 0034). */
 
@@ -13,8 +13,7 @@ const minLines = 5
 /** The errors of a routine restart end sooner. */
 const minLengthMs = 30_000
 const maxPauseMs = 20_000
-/** Slow requests are symptoms already, and they are most of a busy log. */
-const kinds = logKinds.filter((kind) => !/^slow-(apply|call|trace)$/.test(kind))
+const kinds = logKinds.filter((kind) => !isAboutDelay(kind))
 
 /** The first ten minutes of `span` serve as the baseline. */
 export async function readLogSurges(reader: StoreReader, cluster: ClusterRef, span: TimeSpan): Promise<Symptom[]> {

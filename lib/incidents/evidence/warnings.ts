@@ -53,6 +53,9 @@ export async function readWarnings(
   }
 }
 
+/** Slow requests are symptoms already, and they are most of a busy log. */
+export const isAboutDelay = (kind: LogKind) => /^slow-(apply|call|trace)$/.test(kind)
+
 /** Numbers, IDs and addresses differ between the repetitions of a message. */
 const withoutNumbers = (text: string) => text.replace(/\b[0-9a-f]{12,16}\b|\d[\d.]*(?:[nµm]?s\b)?/g, '#')
 

@@ -18,6 +18,8 @@ export interface ParsedLines {
   readonly lines: number
   /** Lines in no known format. Their text is not kept, because it could contain anything. */
   readonly unrecognized: number
+  /** Lines that are neither an entry nor skipped: empty ones, markers, stack traces and the parts of a split line. */
+  readonly withoutMessage: number
 }
 
 export interface LogParser {
@@ -202,7 +204,7 @@ export function createLogParser(options: LogParserOptions): LogParser {
     parse(lines, nowMs, isLive = false) {
       const context = { nowMs, timeZone, onAssumed: (ms: number) => assumedMs.push(ms) }
       const entries: LogEntry[] = []
-      let unrecognized = 0
+      let [unrecognized, skippedLines] = [0, 0]
       for (let next = 0; next < lines.length;) {
         const raw = (lines[next++] ?? '').replace(/^\ufeff|\r$/g, '')
         if (sections.take(raw)) continue
@@ -221,12 +223,18 @@ export function createLogParser(options: LogParserOptions): LogParser {
         else if (result !== 'ignored') {
           const reason = typeof result === 'string' ? result : 'unrecognized'
           skipped.add('line', result === undefined ? tooLongLine : reasons[reason])
+          skippedLines++
           if (reason === 'unrecognized') unrecognized++
         }
       }
       if (unrecognized > 0 && lines.some((line) => /"MESSAGE" ?: ?null/.test(line)))
         advice = 'journalctl omitted messages above 4,096 bytes. Export the log again with --all.'
-      return { entries, lines: lines.length, unrecognized }
+      return {
+        entries,
+        lines: lines.length,
+        unrecognized,
+        withoutMessage: lines.length - entries.length - skippedLines,
+      }
     },
   }
 }

@@ -1,4 +1,7 @@
 import type { DoctorReport } from '../../contract'
+import { logGroupText } from '../../format/logGroup'
+import { formatUtc } from '../../format/units'
+import type { NotableMessage } from '../../incidents/evidence/notableMessages'
 import { checksSection } from './checksSection'
 import { type Html, html, list, table } from './html'
 import type { Mask } from './maskNames'
@@ -22,6 +25,14 @@ export interface ReportInput {
   readonly unmatched: readonly string[]
   readonly hasTimes: boolean
   readonly checks: DoctorReport
+  readonly notable: readonly NotableMessage[]
+}
+
+export const notableHeading = 'Errors and frequent warnings in the logs'
+
+export function notableText(message: NotableMessage): string {
+  const times = new Set([message.firstAt, message.lastAt].map((at) => formatUtc(Date.parse(at))))
+  return `${[...times].join(' to ')}: ${logGroupText(message)}`
 }
 
 export const scopeOfInput =
@@ -45,10 +56,13 @@ export const limitsOfInput = ({ files, withoutLog, unmatched }: ReportInput, has
     'An incident may have begun before the files start, or continued after they end.',
   ])
 
-export const noIncidentIn = ({ checks }: ReportInput) =>
-  checks.items.some(({ status }) => status === 'failed')
-    ? 'No incident of etcd was identified, but a check failed. See Checks below.'
+export function noIncidentIn({ checks, notable }: ReportInput): string {
+  if (checks.items.some(({ status }) => status === 'failed'))
+    return 'No incident of etcd was identified, but a check failed. See Checks below.'
+  return notable.length > 0
+    ? 'No incident of etcd was identified, but the logs have the messages below.'
     : 'The files show no incident of etcd.'
+}
 
 export function fileSections(
   { files, checks, snapshots, hasMembers }: ReportInput,

@@ -26,7 +26,14 @@ import { classificationText, unobservedElectionText } from '../../format/leaderC
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
 import { presentStep } from '../../format/presentStep'
 import { formatBytes, formatDuration, formatUtc, plural } from '../../format/units'
-import { fileSections, limitsOfInput, noIncidentIn, type ReportInput } from './fileSections'
+import {
+  fileSections,
+  limitsOfInput,
+  noIncidentIn,
+  notableHeading,
+  notableText,
+  type ReportInput,
+} from './fileSections'
 import { type Html, html, list, table, withCode } from './html'
 import { htmlPage } from './htmlPage'
 import type { Mask } from './maskNames'
@@ -97,6 +104,7 @@ ${
 }
 ${described.length < ranked.length ? html`<p>The first ${described.length} rows are described below.</p>` : null}
 ${described.map((one, at) => incidentSection(one, ranked[at]?.starts ?? [], mask))}
+${input?.notable.length ? html`<h2>${notableHeading}</h2>\n<ul>${input.notable.map((one) => html`<li>${mask(notableText(one))}</li>`)}</ul>` : null}
 ${chartSection(charts, input)}
 ${events(data)}
 ${expensiveRequests(data)}
