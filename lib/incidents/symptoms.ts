@@ -26,6 +26,11 @@ export interface Pause extends TimeSpan {
   readonly through?: readonly string[] | undefined
 }
 
+export interface Wait {
+  readonly member: string
+  readonly tookMs: number
+}
+
 export interface Symptom extends TimeSpan {
   readonly kind: 'reads' | 'errors' | 'raft' | 'outage' | 'leaderless' | 'quorum' | 'election' | 'traffic' | 'log'
   /** The members whose clients were affected. */
@@ -36,6 +41,8 @@ export interface Symptom extends TimeSpan {
   readonly pause?: Pause
   /** The duration of the slowest request that etcd logged. */
   readonly slowestMs?: number
+  /** The same for each of `members`. */
+  readonly waits?: readonly Wait[]
   /** True if one of those requests ended with an error, as when its client gave up. */
   readonly hasFailures?: boolean
   /** The mean duration of etcdscope's reads. Absent if one of them failed. */
@@ -165,7 +172,11 @@ function loggedDelays(timeline: Timeline): Symptom[] {
     const opens = slowestMs >= (isSustained ? noticedMs : timedOutMs) ? 'warning' : 'info'
     const text = `${loggers} logged at least ${plural(count, 'slow request')} of up to ${formatDuration(slowestMs)}.`
     const hasFailures = affected.some(({ fields }) => fields.error !== undefined)
-    return { ...span, kind: 'raft', members, opens, slowestMs, hasFailures, text }
+    const waits = members.map((member) => ({
+      member,
+      tookMs: slowestLine(affected.filter((line) => line.member === member))?.fields.tookMs ?? 0,
+    }))
+    return { ...span, kind: 'raft', members, opens, slowestMs, waits, hasFailures, text }
   })
 }
 

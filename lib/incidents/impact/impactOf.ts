@@ -9,7 +9,7 @@ import type { Fact } from '../facts/factsOf'
 import { convincingScore } from '../finding'
 import type { IncidentGroup } from '../groupIncidents'
 import { overAfterMs } from '../present'
-import { noticedMs, type Pause, type Symptom, strongest } from '../symptoms'
+import { noticedMs, type Pause, type Symptom, strongest, type Wait } from '../symptoms'
 import { sustainedMs } from '../timeline/episodes'
 import { sumOf } from '../timeline/timeline'
 import { lostLeasesOf } from '../witnesses/lostLeases'
@@ -138,10 +138,28 @@ function onRequests(
   const hasFailures = others.length < measured.length || logged.some((one) => one.hasFailures)
   const sentences = [
     slow.length > 0 &&
-      `Requests to ${nameOf(slow)} took up to ${formatDuration(slowestMs)}${hasFailures ? ', and some failed' : ''}.`,
+      waitsText(
+        logged.flatMap(({ waits = [] }) => waits),
+        nameOf,
+        hasFailures,
+      ),
     others.length > 0 && troubleText(others, nameOf(membersOf(others))),
   ]
   return { level: 'degraded', members, summary: sentences.filter(Boolean).join(' ') }
+}
+
+/** Members whose longest waits are this close share one number. */
+const similarShare = 0.9
+
+function waitsText(waits: readonly Wait[], nameOf: (some: readonly string[]) => string, hasFailures: boolean): string {
+  const longestOf = (some: readonly Wait[]) => Math.max(...some.map(({ tookMs }) => tookMs))
+  const namesIn = (some: readonly Wait[]) => [...new Set(some.map(({ member }) => member))].sort()
+  const longestMs = longestOf(waits)
+  const worst = namesIn(waits.filter(({ tookMs }) => tookMs >= similarShare * longestMs))
+  const rest = waits.filter(({ member }) => !worst.includes(member))
+  const clause = `Requests to ${nameOf(worst)} took up to ${formatDuration(longestMs)}`
+  if (rest.length === 0) return `${clause}${hasFailures ? ', and some failed' : ''}.`
+  return `${clause}, and those to ${nameOf(namesIn(rest))} up to ${formatDuration(longestOf(rest))}.${hasFailures ? ' Some failed.' : ''}`
 }
 
 const membersOf = (symptoms: readonly Symptom[]) => [...new Set(symptoms.flatMap(({ members }) => members))].sort()

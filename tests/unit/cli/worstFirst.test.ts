@@ -105,3 +105,12 @@ it.each([
   const { ranked } = await analyzeLog(frozen, ...episode(2_000, 1.2))
   expect(ranked.map(({ worst }) => secondsOf(worst.from) < 1_000)).toEqual([true, false])
 })
+
+it.each([
+  [[14, 3, 7, 5], 'Requests to m0 took up to 14 s, and those to m1, m2 and m3 up to 7 s.'],
+  [[14, 14.2, 3], 'Requests to m0 and m1 took up to 14.2 s, and those to m2 up to 3 s.'],
+  [[14, 14.2, 13.9], 'Requests to all members took up to 14.2 s.'],
+])('gives the longest wait only to the members that had it: %j', async (waits, summary) => {
+  const logs = waits.map((took, at) => [`m${at}`, logOf(`m${at}`, slowRead(100, took))])
+  expect((await analyze(saved(Object.fromEntries(logs)))).described[0].impact.summary).toBe(summary)
+})
