@@ -56,7 +56,8 @@ export async function importFiles(paths: readonly string[], options: Options) {
       sources.flatMap(({ stream }) => (stream ? { ...stream, toMs: stream.toMs + 1 } : [])),
     ),
   )
-  const logged = { ...all, fromMs: Math.max(all.fromMs, all.toMs - maxLogAgeMs) }
+  const sinceMs = all.toMs - maxLogAgeMs
+  const logged = { ...all, fromMs: Math.max(all.fromMs, sinceMs) }
   const scraped: ObservedMember[] = []
   const spans: TimeSpan[] = lengthOf(logged) > 0 ? [logged] : []
   for (const { file, kind, members: found, skipped } of surveys) {
@@ -100,7 +101,7 @@ export async function importFiles(paths: readonly string[], options: Options) {
         const ingest = createLogIngest(options, { member, type: 'import', name: '' }, timeZone, facts.log.origin)
         const onEntries = options.onLog()
         for await (const lines of logLinesOf(file, options, 'Importing', ingest.skip))
-          await ingest.add(lines, { nowMs, sinceMs: logged.fromMs, onEntries })
+          await ingest.add(lines, { nowMs, sinceMs, onEntries })
         const zone = ingest.assumedZone()
         const assumed = zone === null ? '' : ` The log ${assumedZoneText(zone, 'pass it with --time-zone')}`
         const counts = `Log lines of ${member}: ${outcomesText(ingest.totals)}.${assumed}`

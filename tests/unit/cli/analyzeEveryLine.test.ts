@@ -74,3 +74,12 @@ it('masks the quoted lines', async () => {
   expect(page).toContain('failed to reach')
   expect(page).not.toMatch(/secret-name|10\.1\.2\.3/)
 })
+
+it('does not take a line for outdated because its whole second precedes the first line', async () => {
+  const lines = [
+    textLine(0.5, 'I', 'embed: name = m0'),
+    'raft2026/01/01 00:00:00 INFO: a1a1a1a1a1a1a1a1 became follower at term 1',
+    textLine(1, 'I', 'embed: ready to serve client requests'),
+  ]
+  expect((await analyze(saved({ log: lines.join('\n') }))).input.files[0].result).toBe('Log lines of m0: 3 used.')
+})

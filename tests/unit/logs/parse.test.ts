@@ -294,6 +294,7 @@ describe('wrappers', () => {
       entries: [],
       lines: 5,
       unrecognized: 3,
+      withoutMessage: 0,
     })
   })
 })
