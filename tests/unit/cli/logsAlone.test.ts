@@ -20,6 +20,7 @@ const evidence: Record<Exclude<CauseKind, 'unknown'>, string | ReturnType<typeof
   'slow-disk': 'slow-leader-disk-1',
   'cpu-starvation': 'starved-leader-2',
   'member-isolated': 'isolated-member-2',
+  'member-rejoin': 'elections/flaky-follower-1',
   'quorum-lost': 'two-members-killed-1',
   'member-down': 'changed-address-1',
   'member-crash': 'killed-member-1',
