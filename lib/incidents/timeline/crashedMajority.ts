@@ -16,11 +16,17 @@ export interface CrashedMajority extends TimeSpan {
   readonly crashes: readonly TimelineLogLine[]
 }
 
+/** Some logs have only whole seconds. */
+const precisionMs = 1_000
+
 /** Returns the line with which the last process of a member failed, unless it had been told to stop. */
 function finalCrashOf(timeline: Timeline, member: string): TimelineLogLine | undefined {
   const where = { ...timeline.span, members: [member] }
   const lines = linesIn(timeline, where, 'starting', 'ready', 'signal', 'fatal', 'panic')
-  const end = lines[lines.findLastIndex(({ kind }) => kind === 'starting' || kind === 'ready') + 1]
+  const isStart = ({ kind }: TimelineLogLine) => kind === 'starting' || kind === 'ready'
+  const startMs = lines.findLast(isStart)?.atMs ?? 0
+  // A panic has no time of its own, so it can have that of the start, and be sorted before it.
+  const end = lines.find((line) => !isStart(line) && line.atMs >= startMs)
   return end?.kind === 'signal' ? undefined : end
 }
 
@@ -45,4 +51,4 @@ export function crashedMajorityOf(timeline: Timeline): CrashedMajority | undefin
 
 /** The log of its next process can be missing, while its peers show that it returned. */
 const isSeenAfter = (timeline: Timeline, member: string, atMs: number) =>
-  timeline.historyOf(member)?.states.some(({ state, fromMs }) => state !== 'down' && fromMs > atMs) === true
+  timeline.historyOf(member)?.states.some(({ state, toMs }) => state !== 'down' && toMs > atMs + precisionMs) === true

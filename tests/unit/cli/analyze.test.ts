@@ -153,7 +153,7 @@ it('lists expensive requests, masks them on request and shows no secrets', async
   expect(await page(false)).toMatch(/Expensive requests.*<td>\/app\/pods\//s)
   expect(await page(true)).not.toMatch(/\/app|127\.0/)
   const data = await analyze([0, 1, 2].map((at) => fixture(`logs/3.5-m${at}.log.gz`)))
-  expect(titlesOf(data)).toContain('Suspected: the data of m0 and m1 is damaged')
+  expect(titlesOf(data)).toContain('Suspected: quorum lost: the data of m0 and m1 is damaged')
   expect(reportPage(data)).not.toMatch(/SECRETVALUE|hunter2|BADTOKEN/)
 })
 
