@@ -101,7 +101,12 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const summary = forecast && `${cluster.name}: database full in ${forecast.left}`
     if (!surroundings) return null
     const state = cause ? undefined : own?.state
-    return { surroundings, brief, ...(state && { state }), ...(summary && { summary, annotations: { ...alert.annotations, summary } }) }
+    return {
+      surroundings,
+      brief,
+      ...(state && { state }),
+      ...(summary && { summary, annotations: { ...alert.annotations, summary } }),
+    }
   }
   const remainders = bestEffort<Awaited<ReturnType<typeof stillFiring>>>(
     failureLog,
