@@ -48,6 +48,7 @@ it('names the second member in each refresh of its alert in Alertmanager', async
     )
   expect(summaries(0, 300)).toEqual(new Set(['prod: m2 is down']))
   expect(summaries(320, 400)).toEqual(new Set(['prod: m2 failed during this incident']))
+  expect(events.findLast((one) => one.labels.failed_member && one.at < 400).fires).toBe(false)
 })
 
 it.each([

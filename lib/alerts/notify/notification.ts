@@ -108,7 +108,7 @@ export const notifiedAlert = z.object({
   /** True if the alert has ended or was closed while its page was queued. */
   isOver: z.boolean().optional(),
   /** The members that have failed after the incident's first page, each of which has paged again. */
-  laterFailures: z.array(z.string()).optional(),
+  laterFailures: z.array(z.object({ name: z.string(), endsMs: z.number().nullable() })).optional(),
   /** The IDs of the faults for which the message pages, although the channel knows the alert. */
   pagesFor: z.array(z.string()).optional(),
   ...changeFields,

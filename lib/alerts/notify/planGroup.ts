@@ -4,7 +4,7 @@ import { incidentRule } from '../builtin/memberRules'
 import { asAlertPerChange, asSeen, unsentCountOf, withChangesSent } from './events/memberChanges'
 import type { GroupDocument, GroupMember, GroupRules, Mute } from './groupDocument'
 import { causeCheckMs, isAddedTo, isBetter, isSameCause, isWorse } from './incidents/corrections'
-import { newFailures, tellFaults } from './incidents/faultNews'
+import { laterFailuresOf, newFailures, tellFaults } from './incidents/faultNews'
 import { isCriticalIncident, isOpen, needsCorrection, nextMessage, repeatTime, type Situation } from './nextMessage'
 import { type Notification, type NotificationReason, summaryOf, withSummary } from './notification'
 import { causesStatedFor, knownRankOf, lastMessageOf, withStatements } from './statements'
@@ -191,14 +191,12 @@ function planMessage(
   }
   const included = group.members.filter((one) => !muted.has(one) || (rules.keepAlive && isOpen(one)))
   const unmutedOpen = included.filter((one) => isOpen(one) && !muted.has(one))
-  const failed = reason === 'firing' ? newFailures(group, unmutedOpen, causes) : []
+  const isEscalation = included.some((one) => !one.told && isCriticalIncident(one))
+  const failed = reason === 'firing' && !isEscalation ? newFailures(group, unmutedOpen, causes) : []
   const pagesAgain = (one: GroupMember) =>
     failed.length > 0 && one.alert.rule === incidentRule && unmutedOpen.includes(one)
   const failuresOf = (one: GroupMember) => {
-    const laterFailures = [
-      ...(one.told?.laterFailures ?? []),
-      ...(pagesAgain(one) ? failed.flatMap(({ members }) => members) : []),
-    ]
+    const laterFailures = laterFailuresOf(one, pagesAgain(one) ? failed : [], causes, nowMs)
     return laterFailures.length > 0 && { laterFailures }
   }
   const members = group.members
@@ -224,7 +222,7 @@ function planMessage(
     )
     .sort((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs)
   const wasCritical = openSeveritiesOf(group).includes('critical')
-  const isRelapse = failed.length > 0 || (wasCritical && included.some((one) => !one.told && isCriticalIncident(one)))
+  const isRelapse = failed.length > 0 || (wasCritical && isEscalation)
   const relapses = isRelapse ? (group.relapses ?? 0) + 1 : group.relapses
   const statements = withStatements(group, alerts, causes, { atMs: nowMs })
   const open = members.filter(isOpen).map(({ alert }) => alert)

@@ -104,10 +104,12 @@ it('does not blame large reads that were much quicker than the small ones', asyn
 
 /** The logs of these name a true effect of the fault, or the fault with other members. */
 const misnamed = [
+  'busy-host/isolated-member-1',
   'changed-address-1',
   'cut-link-1',
   'cut-link-2',
   'etcd-3.6/cut-link-36',
+  'isolated-member-1',
   'maintenance/replaced-peer-authority-1',
   'slow-disk-in-bare-quorum-1',
   'total-outage-1',

@@ -81,6 +81,25 @@ export function newFailureTime(group: GroupDocument, open: readonly GroupMember[
   return times.length === 0 ? null : Math.min(...times)
 }
 
+/** Adds the new failures to those that have paged. One that has ended stays so, because its return must not page. */
+export function laterFailuresOf(
+  { alert, told }: GroupMember,
+  added: readonly IncidentFault[],
+  causes: Causes,
+  nowMs: number,
+) {
+  const faults = causes?.get(alert.id)?.faults
+  const hasEnded = (name: string) =>
+    faults !== undefined && !lastingFaults(faults).some(({ members }) => members.includes(name))
+  return [
+    ...(told?.laterFailures ?? []).map(({ name, endsMs }) => ({
+      name,
+      endsMs: endsMs ?? (hasEnded(name) ? nowMs : null),
+    })),
+    ...added.flatMap(({ members }) => members).map((name) => ({ name, endsMs: null })),
+  ]
+}
+
 /** Without a quorum no member has a leader, so that is no failure of its own. */
 function failuresAmong(faults: readonly IncidentFault[]): IncidentFault[] {
   const lasting = lastingFaults(faults)

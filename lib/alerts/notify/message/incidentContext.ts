@@ -3,13 +3,13 @@ import { removalText } from '../../../format/endReasons'
 import { faultLine, faultText, lastingFaults, progressText } from '../../../format/incidentFaults'
 import { needsRecovery } from '../../../format/recovery/needsRecovery'
 import { formatDuration } from '../../../format/units'
-import { criticalFaultsOf, hasSubject } from '../../../incidents/faultEnds'
+import { criticalFaultsOf, hasSubject, isAboutQuorum } from '../../../incidents/faultEnds'
 import { rejectedWritesText } from '../../../incidents/impact/impactOf'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { hasCauseEnded } from '../incidents/corrections'
 import { hasPreventiveStep } from '../incidents/explains'
 import { faultsOfCause, isRepaired, type PresentIncident } from '../incidents/presentIncident'
-import { type Context, correctionOf, type NotifiedAlert } from '../notification'
+import { type Context, correctionOf, type NotificationReason, type NotifiedAlert } from '../notification'
 import { incidentBrief } from './incidentBrief'
 import { incidentText } from './incidentText'
 import { incidentTitleLength } from './messageText'
@@ -24,7 +24,7 @@ interface Input {
   readonly incident: PresentIncident
   readonly rule: AlertRuleInput
   readonly cluster: Cluster
-  readonly isUpdate: boolean
+  readonly reason: NotificationReason | undefined
   readonly timeZone: string | undefined
   readonly nowMs: number
 }
@@ -70,7 +70,9 @@ function focusOf({ alert, incident: present, cluster }: Input) {
 }
 
 export function firingIncidentContext(input: Input): Context {
-  const { alert, rule, cluster, isUpdate, timeZone, nowMs } = input
+  const { alert, rule, cluster, reason, timeZone, nowMs } = input
+  const isUpdate = reason === 'updated'
+  const isUpdateTitle = isUpdate || reason === 'changed'
   const { incident, isOver, isDisarmed, title, titled, end } = focusOf(input)
   const {
     faults,
@@ -103,7 +105,7 @@ export function firingIncidentContext(input: Input): Context {
   const news = alert.faultNews && (lasting.length > 0 ? alert.faultNews : { ended: idsOf(faults), begun: [] })
   const progress = news && progressText(faults, news)
   const past = faults.filter((fault) => isPast(fault) && !titled.includes(fault))
-  const inTitle = progress ? [...progress.ended, ...lasting] : titled
+  const inTitle = progress && isUpdateTitle ? [...progress.ended, ...lasting] : titled
   const step = cause && {
     faults: hasEnded ? [] : idsOf(leading),
     // These steps bring no particular member back.
@@ -127,7 +129,7 @@ export function firingIncidentContext(input: Input): Context {
     subject: { summary: summaryOf(end.title), faultIds: idsOf(end.faults) },
     event: eventOf(incident, leading, isOver),
     state: {
-      faults: [...new Set([...inTitle, ...lasting, ...(progress ? [] : past)])],
+      faults: [...new Set([...titled, ...lasting, ...(progress?.ended ?? past)])],
       titleFaults: idsOf(inTitle),
       ...(step && !hasNoStep && { step }),
     },
@@ -151,12 +153,12 @@ export function endedIncidentContext({ alert, incident, nowMs }: Pick<Input, 'al
   }
 }
 
-/** The only fault of an incident has the incident's times, which also span its earlier occurrences. */
+/** The only fault of a member has the incident's times, which also span its earlier occurrences. */
 function eventOf({ from, to, quietSince, faults }: PresentIncident, own: readonly IncidentFault[], isOver: boolean) {
   const ends = own.map((fault) => (fault.to === null ? Number.NaN : Date.parse(fault.to)))
   const ownEndMs = own.length > 0 && !ends.includes(Number.NaN) ? Math.max(...ends) : null
   const endMs = (to ?? quietSince) ? Date.parse(to ?? quietSince ?? '') : null
-  if (faults.length < 2 || own.length === 0)
+  if (own.length === 0 || (faults.length < 2 && !own.some(isAboutQuorum)))
     return { fromMs: Date.parse(from), toMs: isOver ? (endMs ?? ownEndMs) : null }
   return { fromMs: Math.min(...own.map((fault) => Date.parse(fault.from))), toMs: isOver ? (ownEndMs ?? endMs) : null }
 }

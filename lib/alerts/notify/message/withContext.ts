@@ -71,14 +71,19 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       eventTimes(reader, await clusterOf(scope, cluster), alert, (await ruleOf(alert))?.measure),
     )
   }
-  const ofIncident = async (alert: NotifiedAlert, cluster: Cluster, isUpdate: boolean, { timeZone }: Message) => {
+  const ofIncident = async (
+    alert: NotifiedAlert,
+    cluster: Cluster,
+    reason: NotificationReason | undefined,
+    { timeZone }: Message,
+  ) => {
     const [rule, row] = [await ruleOf(alert), await clusterOf(scope, cluster.name)]
     const found = await reader.incident(row, alert.labels.incident ?? '')
     if (found === null) return null
     const states = found.record.isOpen ? await reader.memberStates(row, nowMs - recentMs, nowMs) : []
     const incident = presentIncident(found.record, { present: presentOf(row, nowMs), states, nowMs }, alert.pagesFor)
     if (!alert.firing) return endedIncidentContext({ alert, incident, nowMs })
-    return rule ? firingIncidentContext({ alert, incident, rule, cluster, isUpdate, timeZone, nowMs }) : null
+    return rule ? firingIncidentContext({ alert, incident, rule, cluster, reason, timeZone, nowMs }) : null
   }
   const ofRule = async (alert: NotifiedAlert, cluster: Cluster, { timeZone }: Message): Promise<Context | null> => {
     const [rule, row] = [await ruleOf(alert), await clusterOf(scope, cluster.name)]
@@ -129,7 +134,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
   }
 
   /** What has ended keeps the cause and the times that it was queued with. */
-  function contextOf(alert: NotifiedAlert, cluster: Cluster, isUpdate: boolean, message: Message) {
+  function contextOf(alert: NotifiedAlert, cluster: Cluster, reason: NotificationReason | undefined, message: Message) {
     const { incident, member = null } = alert.labels
     if (isChangeEvent(alert)) return null
     if (alert.isOver || (!alert.firing && (alert.brief !== undefined || incident === undefined))) {
@@ -140,9 +145,9 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       }
     }
     if (incident !== undefined) {
-      const key = [alert.id, isUpdate && [alert.earlierCause], alert.faultNews, alert.pagesFor, alert.subject]
+      const key = [alert.id, reason, alert.earlierCause, alert.faultNews, alert.pagesFor, alert.subject]
       const id = JSON.stringify([...key, alert.firing, message.timeZone])
-      return explanations(id, () => ofIncident(alert, cluster, isUpdate, message))
+      return explanations(id, () => ofIncident(alert, cluster, reason, message))
     }
     const key = [alert.cluster, alert.rule, alert.severity, alert.startsMs, member, message.timeZone]
     return explanations(JSON.stringify(key), () => ofRule(alert, cluster, message))
@@ -153,7 +158,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const rule = await ruleOf(given).catch(() => undefined)
     // A message that was described before keeps its texts if nothing can be read now.
     if (cluster === null) return given.brief ? given : withStep(given)
-    const context: Context | null = await contextOf(given, cluster, reason === 'updated', message)
+    const context: Context | null = await contextOf(given, cluster, reason, message)
     if (context === null && given.brief && given.labels.incident !== undefined) return given
     const { surroundings, brief, state, needsRecovery, needsSpace: _, ...alert } = given
     const isChange = isChangeEvent(alert)

@@ -43,12 +43,13 @@ export const sendAlertmanager: Sender<'alertmanager'> = async (
 
 /** Alertmanager notifies only for new labels, so each member that fails during an incident gets a copy of its alert. */
 function withLaterFailures(alert: NotifiedAlert): NotifiedAlert[] {
-  const copies = (alert.laterFailures ?? []).map((name) => {
+  const copies = (alert.laterFailures ?? []).map(({ name, endsMs }) => {
     const fault = lastingFaults(alert.state?.faults).find(({ members }) => `${members}` === name)
-    const text = alert.firing && fault ? faultText(fault) : `${name} failed during this incident`
+    const text = alert.firing && endsMs === null && fault ? faultText(fault) : `${name} failed during this incident`
     // The cause and the step of the incident can be those of another member.
     const { surroundings, brief, event, ...copy } = withSummary(alert, [`${alert.cluster}: ${text}`])
-    return { ...copy, labels: { ...alert.labels, failed_member: name } }
+    const end = endsMs !== null && { firing: false, endsMs }
+    return { ...copy, ...end, labels: { ...alert.labels, failed_member: name } }
   })
   return [alert, ...copies]
 }

@@ -109,10 +109,12 @@ export function wrongClosures({ truth, requests }: Run): string[] {
     .filter(({ isRemoved, member, to }) => {
       const wasNamed = (one) =>
         one.at < to && one.reported.includes(member) && isBrokenThroughout(member, { from: one.at, to: to - 1 })
+      // The finding that no failure is tolerated any more is about the removed member.
+      const tells = ({ at, removed, faults }: Message) =>
+        removed.includes(member) ||
+        (at > to && faults.some((one) => one.kind === 'other' && one.to === null && `${one.members}` === member))
       const isSilenced = truth.silences.some((one) => overlaps(one, { from: to, to: to + 90 }))
-      return (
-        isRemoved && !isSilenced && messages.some(wasNamed) && !messages.some(({ removed }) => removed.includes(member))
-      )
+      return isRemoved && !isSilenced && messages.some(wasNamed) && !messages.some(tells)
     })
     .map(({ member }) => `the removal of ${member} is not sent`)
   return [...closures, ...untold]
