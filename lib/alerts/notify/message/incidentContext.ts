@@ -3,8 +3,9 @@ import { removalText } from '../../../format/endReasons'
 import { faultLine, faultText, lastingFaults, progressText } from '../../../format/incidentFaults'
 import { needsRecovery } from '../../../format/recovery/needsRecovery'
 import { formatDuration } from '../../../format/units'
-import { criticalFaultsOf, hasSubject, isAboutQuorum } from '../../../incidents/faultEnds'
+import { criticalFaultsOf, hasSubject } from '../../../incidents/faultEnds'
 import { rejectedWritesText } from '../../../incidents/impact/impactOf'
+import { sustainedMs } from '../../../incidents/timeline/episodes'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { hasCauseEnded } from '../incidents/corrections'
 import { hasPreventiveStep } from '../incidents/explains'
@@ -153,12 +154,13 @@ export function endedIncidentContext({ alert, incident, nowMs }: Pick<Input, 'al
   }
 }
 
-/** The only fault of a member has the incident's times, which also span its earlier occurrences. */
+/** A fault that is all of its incident has the incident's times, as on its page. */
 function eventOf({ from, to, quietSince, faults }: PresentIncident, own: readonly IncidentFault[], isOver: boolean) {
   const ends = own.map((fault) => (fault.to === null ? Number.NaN : Date.parse(fault.to)))
   const ownEndMs = own.length > 0 && !ends.includes(Number.NaN) ? Math.max(...ends) : null
   const endMs = (to ?? quietSince) ? Date.parse(to ?? quietSince ?? '') : null
-  if (own.length === 0 || (faults.length < 2 && !own.some(isAboutQuorum)))
+  const beganIt = own.every((fault) => Date.parse(fault.from) - Date.parse(from) < sustainedMs)
+  if (own.length === 0 || (faults.length < 2 && beganIt))
     return { fromMs: Date.parse(from), toMs: isOver ? (endMs ?? ownEndMs) : null }
   return { fromMs: Math.min(...own.map((fault) => Date.parse(fault.from))), toMs: isOver ? (ownEndMs ?? endMs) : null }
 }

@@ -134,7 +134,7 @@ export function wrongTimes(run: Run): string[] {
           : `${at}: ${subject} did not last from ${secondOf(fault.from)} to ${fault.to && secondOf(fault.to)}`
       })
       const titled = titleFaultsOf(state)
-      // The only fault of an incident has the incident's times, which span its earlier occurrences too.
+      // The only fault of an incident can have the incident's times.
       const isDated = (time: string, field: 'from' | 'to') =>
         titled.some((one) =>
           state.faults.length === 1 && isState(one)
