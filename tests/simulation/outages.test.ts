@@ -82,7 +82,7 @@ it('pages for a member that fails while another is down, and not when the same o
   const pages = chatMessages(run.requests).filter(({ title }) => title.startsWith('[warning]'))
   expect(pages.map(({ title }) => title)).toEqual([
     expect.stringMatching(/^\[warning\] prod: m1 down/),
-    expect.stringMatching(/^\[warning\] prod: m2 down/),
+    expect.stringMatching(/^\[warning\] prod: m1 and m2 down/),
   ])
   const opened = (receiver: string) =>
     new Set(alertEvents(run.requests).flatMap((one) => (one.receiver === receiver && one.fires ? one.key : [])))

@@ -59,7 +59,7 @@ it('does not call a member down that only etcdscope cannot reach, or back while 
 it('takes a member as back although its incident stays open in case the fault returns', () => {
   const pause = finding('member-down', ['m0'], 500, 570, { holdMs: 60_000 })
   expect(linesOf([pause], [state('m0', 'down', 500, 570), state('m0', 'follower', 570, 600)])).toEqual([
-    'm0 was down (lasted 1 min)',
+    'm0 was down (lasted 1 min 10 s)',
   ])
 })
 

@@ -71,7 +71,8 @@ test.each([
   }
   function series(metric: string) {
     const found = new SampleSeries({ member_id: 'a' }, 'gauge')
-    const [, valueAt] = Object.entries(values).find(([end]) => metric.endsWith(end))
+    const [, valueAt] = Object.entries(values).find(([end]) => metric.endsWith(end)) ?? []
+    if (valueAt === undefined) return []
     for (const [atMs, value] of sizes(valueAt).slice(225)) found.push({ atMs, value })
     return [found]
   }
