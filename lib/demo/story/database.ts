@@ -67,6 +67,15 @@ export function upgradePostgresRelease(world: World): void {
   )
 }
 
+/** Helm's upgrades do not touch this field, so the edit stays in effect as drift. */
+export function pinDatabaseSessions({ objects }: World): void {
+  const service = objects.get('Service', namespace, name)
+  if (service === null) return
+  objects.update<'Service'>(service, { manager: 'kubectl-edit' }, (draft) => {
+    draft.spec.sessionAffinity = 'ClientIP'
+  })
+}
+
 /** Helm stores each revision of a release in a Secret, whose status label changes when the objects are applied. */
 function runHelm({ objects }: World, apply: () => void): void {
   const setStatus = (secret: Secret, status: string) =>

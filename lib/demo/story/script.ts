@@ -2,7 +2,7 @@ import { demoHistoryMs } from '../../config/clusters/demoCluster'
 import { startBuild } from '../controllers/builds'
 import type { World } from '../controllers/world'
 import { grantClusterAdmin, revokeClusterAdmin, widenDeployRole } from './access'
-import { upgradePostgresRelease } from './database'
+import { pinDatabaseSessions, upgradePostgresRelease } from './database'
 import { badRelease, type DemoEpisode, disruptNode, editConfigOf, releaseOf } from './episodes'
 import { argo, setupSteps } from './initialWorld'
 
@@ -34,6 +34,7 @@ export const historyScript: readonly Scene[] = [
   minutesAgo(17, upgradePostgresRelease),
   minutesAgo(14.5, (world) => editConfigOf(world, world.objects.get('ConfigMap', 'shop', 'payments-config'))),
   minutesAgo(14, renamePaymentsUrl),
+  minutesAgo(10, pinDatabaseSessions),
   minutesAgo(6, (world) => releaseOf(world, 'checkout')),
 ]
 

@@ -87,7 +87,10 @@ it('counts the same workloads above and below their list', async () => {
 it('says on Revisions which period a rate has, and what the growth counts', async () => {
   const { page } = await openPage('/c/demo/revisions?range=1h')
   await page.getByRole('columnheader', { name: /^\d+ s from \d\d:\d\d/ }).waitFor()
-  await page.getByRole('region', { name: 'Database growth' }).getByText('Only the present value of each key').waitFor()
+  await page
+    .getByRole('region', { name: 'Database growth' })
+    .getByText('Growth includes overwritten and deleted values')
+    .waitFor()
   await navigate(page, '/c/demo/revisions?range=2020-01-01T00:00:00Z..2020-01-02T00:00:00Z')
   await page.getByRole('heading', { name: 'This range was not recorded' }).waitFor()
 })
