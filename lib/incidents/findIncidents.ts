@@ -5,6 +5,7 @@ import { severitiesDescending } from '../format/severity'
 import type { ClusterRef, IncidentRecord } from '../store'
 import { chunkMs } from '../store/interfaces/incidents'
 import { type AnalysisScope, presentStartOf } from './analyzer'
+import { withHarmOfCause } from './impact/harms'
 import { asOfNow, ledByQuotation } from './present'
 import { withCaution } from './withCaution'
 
@@ -14,7 +15,8 @@ export function incidentOf({ id, fromMs, toMs, isOpen, diagnosis }: IncidentReco
   const to = isOpen ? null : timeOf(toMs)
   // An incident also ends if it becomes part of another, or if the cluster is no longer observed.
   const faults = diagnosis.faults?.map((fault) => (to && !fault.to ? { ...fault, to, isEndUnseen: true } : fault))
-  return withCaution(ledByQuotation({ id, from: timeOf(fromMs), to, ...diagnosis, ...(faults && { faults }) }))
+  const impact = withHarmOfCause(diagnosis)
+  return withCaution(ledByQuotation({ id, from: timeOf(fromMs), to, ...diagnosis, impact, ...(faults && { faults }) }))
 }
 
 /** Returns up to `limit` incidents that overlap a range or are open at its start, newest first. */

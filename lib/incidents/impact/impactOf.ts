@@ -1,4 +1,4 @@
-import type { CauseKind, Incident } from '../../contract'
+import type { Incident } from '../../contract'
 import { listText } from '../../core/text/listText'
 import { contains, lengthOf, overlaps, widened } from '../../core/time/timeSpan'
 import { lostLeasesText } from '../../format/lostLeases'
@@ -14,6 +14,7 @@ import { sustainedMs } from '../timeline/episodes'
 import { sumOf } from '../timeline/timeline'
 import { lostLeasesOf } from '../witnesses/lostLeases'
 import { expiredLeasesIn } from './expiredLeases'
+import { type Harm, harms, harmTexts, rejectedWritesText } from './harms'
 import { pausesIn, pauseText, writePauseOf } from './writePause'
 
 /**
@@ -22,19 +23,6 @@ import { pausesIn, pauseText, writePauseOf } from './writePause'
  */
 
 type Impact = Incident['impact']
-
-type Harm = NonNullable<Impact['harm']>
-
-/** No measurement of requests shows these harms. */
-const harms: Partial<Record<CauseKind, Harm>> = { restore: 'missing-writes', 'cluster-mismatch': 'wrong-cluster' }
-
-const harmTexts: Record<Harm, string> = {
-  'missing-writes': 'Recent writes can be missing.',
-  'wrong-cluster': 'Clients can reach the wrong data.',
-  'wrong-data': 'Clients can read wrong data.',
-  'rejected-writes': 'The cluster rejects writes.',
-}
-export const rejectedWritesText = 'The cluster rejected writes.'
 
 export async function impactOf(
   reader: StoreReader,

@@ -5,6 +5,7 @@ import { incidentBrief } from '@/lib/alerts/notify/message/incidentBrief'
 import { incidentText } from '@/lib/alerts/notify/message/incidentText'
 import { downloads } from '@/lib/api/handlers'
 import { endpoints } from '@/lib/contract'
+import { incidentOf as storedIncidentOf } from '@/lib/incidents/findIncidents'
 import { developed } from '@/lib/incidents/record/revisions'
 import { createLogParser } from '@/lib/logs/parse/logParser'
 import { openAuditStore } from '@/lib/store'
@@ -250,4 +251,13 @@ it.each([
   const sighting = { fromMs: 10_000_000, toMs: 11_000_000, isOpen: true, hasStart: false }
   const found = { ...diagnosis, impact: { ...impact, members: [], summary: 'New.' } }
   expect(developed(record, sighting, found, 11_000_000).diagnosis.impact.summary).toBe('New.')
+})
+
+it.each([
+  ['restore', { level: 'unknown', summary: 'Recent writes can be missing.' }],
+  ['slow-disk', { level: 'none', summary: 'No member failed.' }],
+])('gives a stored incident whose impact predates its cause %s the harm of that cause', (kind, expected) => {
+  const impact = { level: 'none', members: [], summary: 'No member failed.' }
+  const record = { id: 'one', fromMs: 0, toMs: 1, isOpen: false, diagnosis: { impact, causes: [{ kind }] } }
+  expect(storedIncidentOf(record).impact).toMatchObject(expected)
 })

@@ -4,7 +4,7 @@ import { faultLine, faultText, lastingFaults, progressText } from '../../../form
 import { needsRecovery } from '../../../format/recovery/needsRecovery'
 import { formatDuration } from '../../../format/units'
 import { criticalFaultsOf, hasSubject } from '../../../incidents/faultEnds'
-import { rejectedWritesText } from '../../../incidents/impact/impactOf'
+import { rejectedWritesText } from '../../../incidents/impact/harms'
 import { sustainedMs } from '../../../incidents/timeline/episodes'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { hasCauseEnded } from '../incidents/corrections'
