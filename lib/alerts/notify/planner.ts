@@ -475,7 +475,8 @@ function withKnownMarked(alerts: Notification['alerts'], { members }: GroupDocum
 function withSubjects(group: GroupDocument, sent: Notification['alerts']): GroupDocument {
   const byId = new Map(sent.map((alert) => [alert.id, alert]))
   const members = group.members.map((one): GroupMember => {
-    const [{ told, alert }, { summary, wordings, brief, subject } = {}] = [one, byId.get(one.alert.id)]
+    const { told, alert } = one
+    const { summary, wordings, brief, subject } = byId.get(alert.id) ?? {}
     // A resolution links to the newest change, so its summary must be about that one too. A failure states how long it lasted.
     if (!told || !summary || alert.changeId || isAboutFailure(alert)) return one
     // A user's own summary does not say that an incident is over, so the resolution is still needed.

@@ -55,7 +55,8 @@ export async function overwrittenSpace(
 /** Returns the most that a member's file has grown since it was smallest, or 0 without samples. */
 async function fileGrowth(reader: StoreReader, row: ClusterRow, span: TimeSpan): Promise<number> {
   const stepMs = Math.max(1, Math.ceil(lengthOf(span) / maxSizePoints / 5_000)) * 5_000
-  const [fromMs, toMs] = [Math.floor(span.fromMs / stepMs) * stepMs, Math.ceil(span.toMs / stepMs) * stepMs]
+  const fromMs = Math.floor(span.fromMs / stepMs) * stepMs
+  const toMs = Math.ceil(span.toMs / stepMs) * stepMs
   const files = await reader.series(row, { metric: sizeMetric, fromMs, toMs, stepMs, agg: 'last' })
   return Math.max(
     0,

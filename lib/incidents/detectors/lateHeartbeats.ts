@@ -15,7 +15,9 @@ const gapMs = 60_000
 /** The leader logs one line for each follower within this time. */
 const sameHeartbeatMs = 50
 /** A busy host makes a heartbeat late now and then, and many by less than their default interval. */
-const [minRepeats, minSlight, slightMs] = [3, 20, 100]
+const minRepeats = 3
+const minSlight = 20
+const slightMs = 100
 /** etcd logs every sync that takes this long, and followers start an election after it. */
 const longMs = 1_000
 

@@ -47,7 +47,8 @@ export function trafficDropsOf(timeline: Timeline) {
 function keptServing(timeline: Timeline, span: TimeSpan): boolean {
   const count = (signal: 'readProbes' | 'readFailures') =>
     timeline.members.map((member) => timeline.total(signal, member, span))
-  const [probes, failures] = [count('readProbes'), count('readFailures')]
+  const probes = count('readProbes')
+  const failures = count('readFailures')
   if (probes.some((sent) => sent > 0)) return probes.some((sent, index) => sent > 2 * (failures[index] ?? 0))
   // Through an API server or a load balancer no member is probed, but the recording is live only while it can read.
   return timeline.mean('ownReads', '', span) > 0.5

@@ -126,7 +126,7 @@ function roleNow(name: string, present: Present | null) {
   return member && roleOf(member, true)
 }
 
-/** Stands in until the diagnosis has a cause for the fault. It states nothing but the members' states. */
+/** Is used until the diagnosis has a cause for the fault. It states nothing but the members' states. */
 function causeOfFault({ kind, title, members }: IncidentFault, present: Present | null): IncidentCause {
   const cause = { ...unknownCause(title, []), members }
   const names = listText(members)

@@ -77,7 +77,8 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     reason: NotificationReason | undefined,
     { timeZone }: Message,
   ) => {
-    const [rule, row] = [await ruleOf(alert), await clusterOf(scope, cluster.name)]
+    const rule = await ruleOf(alert)
+    const row = await clusterOf(scope, cluster.name)
     const found = await reader.incident(row, alert.labels.incident ?? '')
     if (found === null) return null
     const states = found.record.isOpen ? await reader.memberStates(row, nowMs - recentMs, nowMs) : []
@@ -86,7 +87,8 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     return rule ? firingIncidentContext({ alert, incident, rule, cluster, reason, timeZone, nowMs }) : null
   }
   const ofRule = async (alert: NotifiedAlert, cluster: Cluster, { timeZone }: Message): Promise<Context | null> => {
-    const [rule, row] = [await ruleOf(alert), await clusterOf(scope, cluster.name)]
+    const rule = await ruleOf(alert)
+    const row = await clusterOf(scope, cluster.name)
     if (rule === undefined) return null
     // An alert is sent apart from a less severe incident, which its receiver may never have been told about.
     const milder = (await recentIncidents(reader, row, nowMs).catch(() => [])).find(
