@@ -4,6 +4,7 @@
  * and the time of the first one.
  */
 import path from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { hourMs } from '../../../lib/core/time/lengths'
 import { createRandom } from '../../../lib/demo/random'
 import { busyCluster } from '../../support/history/busyCluster'
@@ -40,7 +41,9 @@ for (let fromMs = startMs, term = 9n; changes < wanted; term += 7n) {
   const toMs = readings.at(-1).atMs
   const story = memberStory(toMs, term)
   const random = createRandom(1).next
-  const past = { writer, cluster, fromMs, toMs, story, members, maxFiles: 65_536, readings: readings.splice(0), random }
+  const past = { writer, cluster, fromMs, toMs, story, members, maxFiles: 65_536, readings: [...readings], random }
+  // The next part begins at this revision. Without it, its first scrape would count all earlier writes again.
+  readings.splice(0, readings.length - 1)
   await recordMetrics(past)
   await recordPolls(past)
   // Nothing is pruned, but a run of retention also takes the census.
@@ -49,4 +52,9 @@ for (let fromMs = startMs, term = 9n; changes < wanted; term += 7n) {
   fromMs = toMs
 }
 await history.close()
+// A collector rolls its samples up as they arrive, and leaves these marks. Without them, charts read raw samples.
+const db = new DatabaseSync(databaseUrl.slice('file:'.length))
+const rolledMs = Math.floor(readings[0].atMs / hourMs) * hourMs
+for (const level of [60, 600]) db.prepare('INSERT INTO upkeep (name, value) VALUES (?, ?)').run(`rolled:${level}`, rolledMs)
+db.close()
 process.exit()
