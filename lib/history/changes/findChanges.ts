@@ -3,7 +3,8 @@ import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow, StoreReader } from '../../store/store'
 import { mapInBatches } from '../common/mapInBatches'
 import type { Scope } from '../common/scope'
-import { changesText, patternOf } from './changedText'
+import { changesText } from './changedText'
+import { patternOf } from './searchedLines'
 
 type Page = Parameters<StoreReader['changes']>[2]
 
