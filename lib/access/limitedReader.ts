@@ -144,7 +144,6 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
 
     changes: visibleChanges,
     changeKinds: namespaces === null ? requireCluster(reader.changeKinds) : async () => null,
-    excludedCounts: withVisibleFilter(reader.excludedCounts),
     countChanges: withVisibleFilter(reader.countChanges),
     history: (cluster, key, page) => visibleChanges(cluster, { key }, { ...page, order: 'desc' }),
     keysAt: (cluster, epoch, revision, range, page) =>

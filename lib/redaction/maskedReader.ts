@@ -86,8 +86,6 @@ export function maskedReader(
       const masker = await maskerOf(cluster)
       return mapInBatches(await reader.findKeys(cluster, ...rest), async (row) => withShownName(masker, row))
     },
-    excludedCounts: async (cluster, filter) =>
-      (await isNameHidden(cluster, filter)) ? [] : reader.excludedCounts(cluster, filter),
     countChanges: async (cluster, filter, steps) =>
       (await isNameHidden(cluster, filter)) ? [] : reader.countChanges(cluster, filter, steps),
     // New rules alter the values that a caller sees, as a purge does.

@@ -47,7 +47,15 @@ runChild(async (child) => {
     openView: (cluster) => openClusterView(liveReader, cluster),
     runAsCoordinator: notifier.run,
     runWithLeases: (share) =>
-      runRecorders({ ...share, reader, store: stores.incidents, clock: steadyClock, signal: child.signal, log }),
+      runRecorders({
+        ...share,
+        reader,
+        store: stores.incidents,
+        index: stores,
+        clock: steadyClock,
+        signal: child.signal,
+        log,
+      }),
     log,
   })
   const reloads = received.follow((next) => {

@@ -24,17 +24,6 @@ export const dimensionCodes = [
   'op',
   'significance',
 ] as const satisfies readonly Exclude<ActivityBy, 'key'>[]
-/** What a row of `period_sum` counts: all writes by a dimension, or only the changes that retention has kept. */
-export const sumCodes = [
-  'resource',
-  'namespace',
-  'manager',
-  'op',
-  'significance',
-  'kept key',
-  'kept resource',
-  'kept namespace',
-] as const
 /**
  * The kinds of hash chain links:
  * - `append`, `resync` (a re-read of all keys) and `adopted` (older than the chain) cover changes in revision order.

@@ -6,7 +6,7 @@ import type { TimeSpan } from '../core/time/timeSpan'
 import type { CommitTopic } from './commits'
 import type { AlertReader } from './interfaces/alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './interfaces/apiResources'
-import type { AuditReader, ExcludedCount } from './interfaces/audit'
+import type { AuditReader } from './interfaces/audit'
 import type { AuthHistoryReader, AuthHistoryWriter } from './interfaces/authHistory'
 import type { ChangeInput, EpochCause, ResyncEnd } from './interfaces/change'
 import type { ClusterLifecycleWriter } from './interfaces/clusterLifecycle'
@@ -322,7 +322,7 @@ export interface StoreReader
 
   /**
    * With `withoutSummaries`, every summary is null. They are most of the cost of changes that lie far apart. A filter
-   * by `text` or `mark` needs them.
+   * by `text` needs them.
    */
   changes(
     cluster: ClusterRef,
@@ -331,9 +331,7 @@ export interface StoreReader
   ): Promise<ChangeRow[]>
   /** The distinct kinds of the changes that were committed between two marks. Null if they are too many to scan. */
   changeKinds(cluster: ClusterRef, committed: { after: CommitMark; through: CommitMark }): Promise<ChangeKind[] | null>
-  /** Counts the changes that fail only the filter's `by`. It ignores `text`, `routine` and `committed`. */
-  excludedCounts(cluster: ClusterRef, filter: ChangeFilter): Promise<ExcludedCount[]>
-  /** Counts the matching changes per time step. The filter cannot have `text`, `mark` or `committed`. */
+  /** Counts the matching changes per time step. The filter cannot have `text` or `edited`. */
   countChanges(cluster: ClusterRef, filter: ChangeFilter, steps: CountSteps): Promise<ChangeCount[]>
   /** The keys in [from, to) that exist at the revision, in key order, starting after `afterKey`. */
   keysAt(
@@ -483,7 +481,7 @@ export interface StoreReader
    * - Every link of the hash chain must match the previous link and the stored changes.
    * - Each key's versions must be consecutive outside gaps.
    * - No change may be above the cursor, except those of an unfinished resync.
-   * - The counts and the marks of deleted keys must agree with the changes, and authors with the stored requests.
+   * - The blocks and the marks of deleted keys must agree with the changes, and authors with the stored requests.
    *
    * `knownHead` is an earlier result of `chainHead`, in hex. If the chain still contains that hash, the history up to
    * that link was not truncated or rewritten.

@@ -16,6 +16,8 @@ import type { ChangeEntry } from '@/lib/format/changeEntries'
 import { rowIdOf } from '../history/changeId'
 import { groupNameParts } from '../history/log/GroupParts'
 import { editHref, editNameParts, editsOf } from './prepareEdits'
+import { type CountedEdits, useCountedEdits } from './useCountedEdits'
+import { useOpen } from './useOpen'
 import { useLoadedChanges } from './useRecentChanges'
 
 const APART_PX = 10
@@ -34,19 +36,22 @@ function markOf(cluster: string, entry: ChangeEntry) {
   } as const
 }
 
-/** Marks the edits on the time axis. It draws what the list of recent changes has loaded, and sends no request of its own. */
+/** Marks the edits on the time axis. Those that the list of recent changes has loaded are named, and the others counted. */
 export function EditMarks({ cluster }: { cluster: string }) {
   const { scale, gaps } = useChartScope()
   const shared = useSharedSearch()
-  const { items, isLoading, completeFromMs, hasFailed } = useLoadedChanges(cluster)
+  const { items, isLoading, completeFromMs, hasFailed: hasListFailed } = useLoadedChanges(cluster)
   const [ref, widthPx] = useWidth<HTMLDivElement>()
-  const marks = useMemo(() => editsOf(items).map((entry) => markOf(cluster, entry)), [cluster, items])
-  // The unloaded changes of the first read are not edits.
+  // The changes of the first read are not edits.
   const recordedFromMs = gaps.find(({ kind, fromMs }) => kind === 'before' && fromMs <= scale.span.fromMs)?.toMs
-  const missingFrom = Math.max(0, scale.positionOf(recordedFromMs ?? scale.span.fromMs))
-  const missingTo = hasFailed || isLoading ? 1 : Math.min(1, scale.positionOf(completeFromMs))
-  const isIncomplete = (missingTo - missingFrom) * widthPx > APART_PX
-  const note = hasFailed ? 'Some edits could not be loaded' : 'Only History has all edits of the hatched time'
+  const unloaded = { fromMs: recordedFromMs ?? scale.span.fromMs, toMs: completeFromMs }
+  const counted = useCountedEdits(cluster, isLoading ? null : unloaded, items)
+  const marks = useMemo(() => editsOf(items).map((entry) => markOf(cluster, entry)), [cluster, items])
+  const hasFailed = hasListFailed || counted.hasFailed
+  const missingFrom = Math.max(0, scale.positionOf(unloaded.fromMs))
+  const missingTo = hasListFailed || isLoading ? 1 : Math.min(1, scale.positionOf(completeFromMs))
+  const isIncomplete = (hasFailed || isLoading || counted.isLoading) && (missingTo - missingFrom) * widthPx > APART_PX
+  const note = hasFailed ? 'Some edits could not be loaded' : 'Loading the edits'
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is for form controls
     <div className="edit-marks" role="group" aria-label="Edits">
@@ -61,16 +66,39 @@ export function EditMarks({ cluster }: { cluster: string }) {
             style={{ left: `${missingFrom * 100}%`, width: `${(missingTo - missingFrom) * 100}%` }}
           />
         )}
+        {placeMarks(counted.marks, scale, widthPx, APART_PX).map((placed) => (
+          <CountedMark key={placed.mark.id} cluster={cluster} {...placed} />
+        ))}
         {placeMarks(marks, scale, widthPx, APART_PX).map((placed) => (
           <EditMark key={placed.mark.id} {...placed} />
         ))}
       </div>
-      {isIncomplete && !isLoading && (
+      {isIncomplete && hasFailed && (
         <a className="link edit-marks-more" href={screenHref(cluster, 'history', {}, shared)} title={note}>
           more edits
         </a>
       )}
     </div>
+  )
+}
+
+function CountedMark({ cluster, position, mark, merged }: PlacedMark<CountedEdits> & { cluster: string }) {
+  const { nowMs } = useRange()
+  const { open } = useOpen(cluster)
+  const span = { fromMs: Math.min(...merged.map(({ ms }) => ms)), toMs: Math.max(...merged.map(({ toMs }) => toMs)) }
+  const changes = merged.reduce((sum, one) => sum + one.changes, 0)
+  const label = `${plural(changes, 'change')} to configuration from ${formatTimestamp(mark.ms, nowMs)}`
+  return (
+    <button
+      className="edit-mark"
+      style={{ left: `${position * 100}%` }}
+      type="button"
+      title={label}
+      aria-label={label}
+      onClick={() => open('history', span)}
+    >
+      <MarkTag kind="edit" />
+    </button>
   )
 }
 

@@ -141,3 +141,6 @@ export function busiestWriters(changes: readonly Change[]): string[] {
   }
   return [...counts].flatMap(([name, count]) => (count >= changes.length / 10 ? name : [])).sort()
 }
+
+/** An `author` filter that excludes these writers. */
+export const withoutWriters = (names: readonly string[]) => names.map((name) => `-${name.replaceAll(',', '%2C')}`)

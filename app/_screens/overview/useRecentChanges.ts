@@ -10,7 +10,7 @@ import { rowIdOf } from '../history/changeId'
 import type { ChangeLog, LoggedChange } from '../history/log/mergePages'
 import { useLog } from '../history/log/useLog'
 import { useReadPastNoise } from '../history/log/useReadPastNoise'
-import { busiestWriters, fillsPanel, withoutDerived } from './recentConfigChanges'
+import { busiestWriters, fillsPanel, withoutDerived, withoutWriters } from './recentConfigChanges'
 
 /** More is fetched than is shown, because groups take one row, and data keys and counters take none. */
 const sizes = { head: 200, older: 1000, everyMs: 1000, quiet: { head: 40, spanMs: foldedWithinMs } }
@@ -91,7 +91,7 @@ export function useRecentChanges(cluster: string) {
     () => busiestWriters(reading.isStopped ? (updated?.items ?? []) : []),
     [reading.isStopped, updated],
   )
-  const author = skipped.map((name) => `-${name.replaceAll(',', '%2C')}`)
+  const author = withoutWriters(skipped)
   const beyond = useApi(
     'allChanges',
     author.length === 0

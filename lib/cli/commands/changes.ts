@@ -66,7 +66,9 @@ export const changes = queryCommand(
       from: { value: 'TIME', help: 'start time, such as 1h, yesterday or 2026-01-31 14:00 (lifts the default limit)' },
       to: { value: 'TIME', help: 'end time (a date includes that day)' },
       ...changeFilterOptions,
-      'search-all': { help: 'continue --search through all changed lines, which can take minutes' },
+      'search-all': {
+        help: 'continue --search through the changed lines that are not indexed, which can take minutes',
+      },
       limit: { ...limitOption, help: 'maximum number of changes (default: 50)' },
       cluster: { ...clusterOption.cluster, help: 'filter by cluster' },
     },

@@ -131,26 +131,32 @@ export function compileAuthorFilter(filter: AuthorFilter) {
   const editsForPeople = (manager: string | null) =>
     isInteractive(manager) || (isSharedManager(manager) && !isAdded(manager))
 
-  /** `authorFilterSql` states the same conditions in SQL. */
-  function keepsUnknown(change: AuthoredChange): boolean {
+  function keepsUnknown(
+    change: Pick<AuthoredChange, 'manager' | 'op' | 'origin' | 'significance' | 'resource'>,
+    { hasAuditLog, isFirstRead }: { readonly hasAuditLog: boolean; readonly isFirstRead: boolean },
+  ): boolean {
     const { manager, op, origin, significance } = change
     if (!isNamed(manager)) return false
     if (!people) return true
-    const hasAuditLog = isInPeriods(audited, change.atMs)
     if (significance !== 'spec' && significance !== 'metadata') return !hasAuditLog && isInteractive(manager)
     // The first list is not a write by anyone, but every difference that a later one finds is.
-    const isWrite = origin === 'watch' || op === 'delete' || !isInFirstRead(firstReads, change)
+    const isWrite = origin === 'watch' || op === 'delete' || !isFirstRead
     // Audit policies usually exclude Leases, so an election has no event.
     return editsForPeople(manager) || (isWrite && ((hasAuditLog && change.resource !== 'leases') || manager === null))
   }
 
   return {
     keepsUser,
-    keepsManager: isNamed,
+    keepsUnknown,
     isInteractive,
     editsForPeople,
     /** A change with several candidates is kept if the filter keeps any of them. */
     keeps: (change: AuthoredChange) =>
-      change.by === undefined ? keepsUnknown(change) : candidatesOf(change.by).some(keepsUser),
+      change.by === undefined
+        ? keepsUnknown(change, {
+            hasAuditLog: isInPeriods(audited, change.atMs),
+            isFirstRead: isInFirstRead(firstReads, change),
+          })
+        : candidatesOf(change.by).some(keepsUser),
   }
 }

@@ -65,6 +65,7 @@ export const change = z.object({
     .optional()
     .describe('True if the value is readable except for credentials that an admin can open.'),
   summary: z.string(),
+  matchedLine: z.string().optional().describe('The edited line in which `q` was found, cut around the match.'),
   marks: z
     .array(z.enum(changeMarks))
     .readonly()
@@ -92,7 +93,7 @@ export type Change = z.infer<typeof change>
 export const stoppedSearch = z
   .object({
     from: time.describe('The time of the newest change that was stored when the search began.'),
-    until: time.describe('Beyond this time, the search covered only keys, authors and summaries.'),
+    until: time.describe('Beyond this time, some edited lines were not searched. Keys, authors and summaries were.'),
     cursor: z.string().describe('Pass it as `cursor` to continue the search of values.'),
     completeItems: z.number().int().describe('This many items precede the cursor. The others will be listed again.'),
   })
@@ -156,10 +157,7 @@ export const changesQuery = z.object({
 })
 
 export const searchParams = {
-  values: z
-    .enum(['true', 'false'])
-    .optional()
-    .describe('With false, `q` does not search changed fields and lines, which is much faster.'),
+  values: z.enum(['true', 'false']).optional().describe('With false, `q` does not search changed fields and lines.'),
 }
 
 /** The epoch of a revision in `at`, `from` or `to`. Defaults to the newest. Times do not need an epoch. */
@@ -422,7 +420,7 @@ export const authorsResponse = z.object({
   ),
   hasAuditLog: z.boolean(),
   countedChanges: z.number().int(),
-  truncated: z.boolean().describe('Whether older changes match but were not counted.'),
+  truncated: z.boolean().describe('True if `q` has older matches, which were not counted.'),
 })
 
 export const exportChangesQuery = changesQuery.omit({ order: true, limit: true, cursor: true }).extend({

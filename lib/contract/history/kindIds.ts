@@ -60,10 +60,6 @@ export type ChangeMark = (typeof changeMarks)[number]
 export type RoutineMark = Extract<ChangeMark, `routine-${string}`>
 export const routineMarks = changeMarks.filter((mark): mark is RoutineMark => mark.startsWith('routine-'))
 
-/** The store indexes the changes with these marks and with {@link routineMarks}, so a filter can select them. */
-export const indexedMarks = ['deletion-requested', 'holder-changed', 'cordon-changed', 'target-port-changed'] as const
-export type IndexedMark = (typeof indexedMarks)[number]
-
 /** The holders of a Lease before and after a write. Null means that it had none. */
 export interface Holders {
   readonly from: RecordedText | null

@@ -4,12 +4,15 @@ import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import { nextTick } from '../../core/time/scheduler'
 import { IncidentRecorder } from '../../incidents/record/recorder'
-import type { ClusterRef, IncidentStore, StoreReader } from '../../store'
+import type { BlockStore, ClusterRef, IncidentStore, StoreReader } from '../../store'
 import { ProblemRecorder } from '../problems/record/problemRecorder'
+import { BlockIndexer } from './blockIndexer'
 
 interface Options {
   readonly reader: StoreReader
   readonly store: IncidentStore
+  /** The reader without the current redaction rules, and the store of the index. */
+  readonly index: { readonly reader: StoreReader; readonly blocks: BlockStore }
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly log: Log
@@ -33,9 +36,12 @@ const queueBudgetMs = 3_000
 /** Archived clusters receive no live data. They are checked for the data of an earlier version or an interrupted import. */
 const archivedEveryMs = 600_000
 
-/** Records incidents until the signal aborts. etcd has its own loop, so that a slow search of objects cannot delay a page. */
+/**
+ * Records incidents and indexes the history until the signal aborts. etcd has its own loop, so that a slow search of
+ * objects cannot delay a page.
+ */
 export async function runRecorders(options: Options): Promise<void> {
-  const { reader, store } = options
+  const { reader, store, index, signal } = options
   let ofProblems: string | null = null
   await Promise.all([
     runLoop('incidents', (cluster) => new IncidentRecorder(reader, store, cluster), {
@@ -47,6 +53,11 @@ export async function runRecorders(options: Options): Promise<void> {
       onCycle(error) {
         ofProblems = error
       },
+    }),
+    // A missing block only slows reads, so a failure is logged and nothing else.
+    runLoop('the index of changes', (cluster) => new BlockIndexer(index.reader, index.blocks, cluster, signal), {
+      ...options,
+      onCycle() {},
     }),
   ])
 }

@@ -1,24 +1,38 @@
-import { createBoundedCache } from '../../core/boundedCache'
 import { foldCase } from '../../core/text/foldCase'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
-import { perReader } from '../common/readerCache'
-import { changedFields } from '../values/changedFields'
-import { listLines } from './searchedLines'
+import { fieldsBetween, versionsAround } from '../values/changedFields'
+import { listLines, matchingLine } from './searchedLines'
 
-/** A search is repeated on every keystroke and live update, and decoding the values is its main cost. */
-const texts = perReader(() => createBoundedCache<string, string>(8 * 1024 * 1024))
+/** Most writes are status updates, routine work, Pods and Events. Their lines are not indexed. */
+export const searchedEdits = { significances: ['spec', 'metadata'], notResources: ['pods', 'events'] } as const
 
-/** Whether each pattern matches the key, the summary, or a field or line that the change added, changed or removed. */
-export async function changesText(reader: StoreReader, cluster: ClusterRef, row: ChangeRow, patterns: RegExp[]) {
+/** The fields and lines that a change added, changed or removed. */
+export async function editedLines(reader: StoreReader, cluster: ClusterRef, row: ChangeRow) {
+  const versions = await versionsAround(reader, cluster, row)
+  const { fields } = fieldsBetween(versions, row)
+  return {
+    lines: new Set(fields.flatMap(({ path, before, after }) => listLines(path, before, after))),
+    previousMs: versions[0]?.atMs,
+    /** Whether a rule hides a part of either version that is stored in clear text. */
+    isMasked: versions.some((version) => version?.isMasked),
+  }
+}
+
+export type TextMatch =
+  { readonly isMatch: true; readonly line: string | null } | { readonly isMatch: false; readonly isMasked: boolean }
+
+/** Whether each pattern matches the key, the summary or an edited line. `line` is null if no edited line is needed. */
+export async function matchText(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  row: ChangeRow,
+  patterns: readonly RegExp[],
+): Promise<TextMatch> {
   const heading = foldCase(`${Buffer.from(row.key)}\n${row.resource ?? ''}\n${row.summary ?? ''}`)
-  const matches = (text: string) => patterns.every((pattern) => pattern.test(heading) || pattern.test(text))
-  const id = [cluster.id, row.epoch, row.revision, row.ordinal, row.atMs, row.fingerprint === null].join()
-  // A cached match is checked again, because a new redaction rule or a purge may have hidden the text since.
-  const cached = texts(reader).get(id)
-  if (cached !== undefined && !matches(cached)) return false
-  const { fields } = await changedFields(reader, cluster, row)
-  const lines = new Set(fields.flatMap(({ path, before, after }) => listLines(path, before, after)))
+  const left = patterns.filter((pattern) => !pattern.test(heading))
+  if (left[0] === undefined) return { isMatch: true, line: null }
+  const { lines, isMasked } = await editedLines(reader, cluster, row)
   const text = foldCase([...lines].join('\n'))
-  texts(reader).set(id, text, id.length + text.length)
-  return matches(text)
+  const isMatch = left.every((pattern) => pattern.test(text))
+  return isMatch ? { isMatch, line: matchingLine(lines, left[0]) } : { isMatch, isMasked }
 }

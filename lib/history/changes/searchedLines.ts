@@ -2,6 +2,7 @@ import { escapeRegExp } from '../../applications/keyPattern'
 import { changedLines } from '../../core/text/changedLines'
 import { foldCase } from '../../core/text/foldCase'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
+import type { SearchTerm } from '../../store'
 import { orderSuffix } from '../values/structuralDiff'
 
 /** Marks a parsed number, whose notation is lost. `1.50` must find the number 1.5, but not the version `1.5`. */
@@ -27,13 +28,31 @@ export function listLines(path: string, before: unknown, after: unknown): string
   })
 }
 
+const unpunctuated = /[^\s"':=,[\]{}\\]+/g
+const numberIn = (part: string) => (/^-?\d+[.e][\de+-]+$/i.test(part) ? `${Number(part)}` : null)
+
 /** Matches text in lower case. Formats differ in punctuation, so `"a": 1`, `a = 1` and `a: 1` match each other. */
 export function patternOf(text: string): RegExp {
-  const parts = text.match(/[^\s"':=,[\]{}\\]+/g) ?? [text]
-  const asNumber = (part: string) =>
-    /^-?\d+[.e][\de+-]+$/i.test(part) ? `|(?<= )${escapeRegExp(`${Number(part)}`)}${endOfNumber}` : ''
-  const patterns = parts.map((part) => `(?:${escapeRegExp(foldCase(part))}${asNumber(part)})`)
+  const patterns = (text.match(unpunctuated) ?? [text]).map((part) => {
+    const number = numberIn(part)
+    return `(?:${escapeRegExp(foldCase(part))}${number === null ? '' : `|(?<= )${escapeRegExp(number)}${endOfNumber}`})`
+  })
   return new RegExp(patterns.join(/[ \t"':=,[\]{}\\]+/.source))
+}
+
+/** What the words of every line that matches `patternOf(text)` contain. */
+export const termsOf = (text: string): SearchTerm[] =>
+  (text.replaceAll(endOfNumber, ' ').match(unpunctuated) ?? []).map((part) => ({
+    anyOf: [...new Set([part, numberIn(part) ?? part])],
+  }))
+
+/** The words to index. One that begins another is left out, because a search finds it in the longer one. */
+export function wordsOfLines(lines: Iterable<string>): string {
+  const words = new Set([...lines].join(' ').replaceAll(endOfNumber, ' ').match(unpunctuated))
+  return [...words]
+    .sort()
+    .filter((word, at, sorted) => !sorted[at + 1]?.startsWith(word))
+    .join(' ')
 }
 
 const maxShownLength = 160

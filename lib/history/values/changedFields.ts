@@ -29,12 +29,19 @@ export async function changedFields(
   change: ChangeRow,
   isFirstRead = false,
 ): Promise<ChangedFields> {
-  const { epoch, key, revision, op, origin } = change
+  return fieldsBetween(await versionsAround(reader, cluster, change), change, isFirstRead)
+}
+
+type Versions = readonly [previous: ValueRow | null, current: ValueRow | null]
+
+export function versionsAround(reader: StoreReader, cluster: ClusterRef, change: ChangeRow): Promise<Versions> {
+  const { epoch, key, revision, op } = change
   const read = async (at: bigint) => (await keptContentAt(reader, cluster, epoch, key, at)) ?? null
-  const [previous, current] = await Promise.all([
-    op === 'create' ? null : read(revision - 1n),
-    op === 'delete' ? null : read(revision),
-  ])
+  return Promise.all([op === 'create' ? null : read(revision - 1n), op === 'delete' ? null : read(revision)])
+}
+
+export function fieldsBetween([previous, current]: Versions, change: ChangeRow, isFirstRead = false): ChangedFields {
+  const { revision, op, origin } = change
   if (op !== 'delete' && current?.revision !== revision) return { fields: [], note: 'Retention removed the value.' }
   const [old, now] = comparableVersions(previous, current)
   const [before, after] = [contentOf(old), contentOf(now)]

@@ -3,7 +3,9 @@ import type { AnswerOf, ClusterChange, InputOf } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import { authorsOf } from '../../history/audit/auditItem'
 import { changeFilter } from '../../history/changes/changeFilter'
-import { findChanges, positionBefore, precedes, valuesPerRequest } from '../../history/changes/findChanges'
+import { findChanges } from '../../history/changes/findChanges'
+import { positionBefore, precedes } from '../../history/changes/positions'
+import { type FoundChange, valuesPerRequest } from '../../history/changes/searchEdits'
 import { ofCluster } from '../../history/common/caveats'
 import { changeItem } from '../../history/common/changeItem'
 import { digits, readCursor, writeCursor } from '../../history/common/pageCursor'
@@ -80,7 +82,7 @@ const partsOf = ({ epoch, revision, ordinal }: ChangePosition) => [epoch, String
 
 interface ClusterChangeRow {
   readonly cluster: ClusterRow
-  readonly row: ChangeRow
+  readonly row: FoundChange
 }
 
 /** What one request has read of a cluster. */
@@ -176,7 +178,8 @@ async function itemsOf(scope: Scope, listed: readonly ClusterChangeRow[]): Promi
     const rows = listed.filter((one) => one.cluster === cluster).map(({ row }) => row)
     const kinds = await kindNames(scope, cluster)
     const byOf = await authorsOf(scope, cluster, rows)
-    for (const row of rows) items.set(row, { cluster: cluster.name, ...changeItem(row, kinds, byOf(row)) })
+    for (const row of rows)
+      items.set(row, { cluster: cluster.name, ...changeItem(row, kinds, byOf(row)), matchedLine: row.matchedLine })
   }
   return listed.flatMap(({ row }) => items.get(row) ?? [])
 }

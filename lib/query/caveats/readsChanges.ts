@@ -29,5 +29,11 @@ export function oldestMsOf(cluster: ClusterRow, filter: ChangeFilter, rows: read
 }
 
 export function searchStoppedAt(scope: Scope, atMs: number): void {
-  addCaveat(scope, 'limit', `Changed lines were searched only as far as ${formatUtc(atMs)}.`, null, atMs)
+  addCaveat(
+    scope,
+    'limit',
+    `Some changed lines beyond ${formatUtc(atMs)} are not indexed, and were not searched.`,
+    null,
+    atMs,
+  )
 }

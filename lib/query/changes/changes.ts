@@ -2,11 +2,13 @@ import type { AnswerOf, InputOf } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import { authorsOf } from '../../history/audit/auditItem'
 import { changeFilter } from '../../history/changes/changeFilter'
-import { findChanges, positionBefore, precedes } from '../../history/changes/findChanges'
+import { findChanges } from '../../history/changes/findChanges'
+import { positionBefore, precedes } from '../../history/changes/positions'
+import type { FoundChange } from '../../history/changes/searchEdits'
 import { changeItem } from '../../history/common/changeItem'
 import { pageFrom, positionShape, readCursor, writeCursor } from '../../history/common/pageCursor'
 import { clusterOf, type Scope } from '../../history/common/scope'
-import type { ChangePosition, ChangeRow } from '../../store/store'
+import type { ChangePosition } from '../../store/store'
 import { oldestMsOf, readsChanges, searchStoppedAt } from '../caveats/readsChanges'
 import { kindNames } from '../common/kinds'
 
@@ -25,7 +27,7 @@ export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<
   )
   const kinds = await kindNames(scope, cluster)
   const byOf = await authorsOf(scope, cluster, rows)
-  const itemOf = (row: ChangeRow) => changeItem(row, kinds, byOf(row))
+  const itemOf = (row: FoundChange) => ({ ...changeItem(row, kinds, byOf(row)), matchedLine: row.matchedLine })
   const cursorOf = ({ epoch, revision, ordinal }: ChangePosition) =>
     writeCursor(kind, [epoch, String(revision), ordinal])
   const page = pageFrom(rows, input.limit, itemOf, cursorOf)

@@ -28,10 +28,10 @@ export async function labelsWithLostChanges(
     `${fromMs} ${span.toMs}`,
     nowMs,
     async () => {
-      const query = { by, fromMs, toMs, limit: allLabels }
-      const written = await reader.topWriters(cluster, query)
-      const kept = await reader.topWriters(cluster, { ...query, keptOnly: true })
-      const keptCounts = new Map(kept.map(({ label, changes }) => [label, changes]))
+      const written = await reader.topWriters(cluster, { by, fromMs, toMs, limit: allLabels })
+      const keptCounts = new Map<string, number>()
+      for (const count of await reader.countChanges(cluster, { fromMs, toMs: toMs - 1, origin: 'watch' }, { by: [by] }))
+        keptCounts.set(count[by] ?? '', (keptCounts.get(count[by] ?? '') ?? 0) + count.changes)
       return new Set(written.flatMap(({ label, changes }) => (changes > (keptCounts.get(label) ?? 0) ? [label] : [])))
     },
   )

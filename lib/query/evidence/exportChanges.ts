@@ -13,7 +13,8 @@ import { minBigInt } from '../../core/int64'
 import { timeOf } from '../../core/time/instant'
 import { authorsOf } from '../../history/audit/auditItem'
 import { changeFilter } from '../../history/changes/changeFilter'
-import { type FoundChanges, findChanges, withNamespaceObjects } from '../../history/changes/findChanges'
+import { findChanges, withNamespaceObjects } from '../../history/changes/findChanges'
+import type { FoundChanges } from '../../history/changes/searchEdits'
 import { changeItem } from '../../history/common/changeItem'
 import { isFoundByFirstRead } from '../../history/common/firstReads'
 import { clusterOf, type Scope } from '../../history/common/scope'
@@ -135,10 +136,11 @@ async function excludedAuthors(scope: Scope, cluster: ClusterRow, filter: Change
         if (!keeps({ ...row, by })) exclude(identityOf(by === undefined ? [] : candidatesOf(by), row.manager), 1)
       }
     }
-  } else {
-    for (const part of byEpoch(cluster, filter).reverse().flatMap(withNamespaceObjects))
-      for (const { candidates, manager, changes } of await scope.reader.excludedCounts(cluster, part))
-        exclude(identityOf(candidates, manager), changes)
+  } else if (authorFilter !== undefined) {
+    const leftOut = { by: ['author', 'manager'], isLeftOut: true } as const
+    for (const part of byEpoch(cluster, { ...filter, routine: undefined }).flatMap(withNamespaceObjects))
+      for (const { author = [], manager = null, changes } of await scope.reader.countChanges(cluster, part, leftOut))
+        exclude(identityOf(author, manager), changes)
   }
   return [...excluded]
     .map(([author, changes]) => ({ author, changes }))

@@ -102,7 +102,7 @@ async function wholeSeries(
       const keyRange = prefixRange(branch)
       const own: ChangeFilter = { ...filter, epoch, fromRevision: through + 1n, keyRange, ops: ['create', 'delete'] }
       const end = (order: 'asc' | 'desc') => reader.changes(cluster, own, { order, limit: 1, after: null })
-      const counting = reader.countChanges(cluster, own, { stepMs: Math.max(1, span.toMs) })
+      const counting = reader.countChanges(cluster, own, {})
       const [counts, first, last] = await Promise.all([counting, end('asc'), end('desc')])
       return { counts, times: [...first, ...last].map(({ atMs }) => atMs) }
     }),

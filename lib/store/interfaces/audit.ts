@@ -184,10 +184,3 @@ export interface NotablePosition {
   readonly page: number
   readonly place: number
 }
-
-/** A number of changes with the same writer. `candidates` is empty if their author is unknown. */
-export interface ExcludedCount {
-  readonly candidates: readonly AuthorName[]
-  readonly manager: string | null
-  readonly changes: number
-}

@@ -1,7 +1,8 @@
 import type { ChangeOp, RoutineClass, Significance } from '../../contract'
 import type { AuthorFilter } from '../../contract/history/authors'
-import type { ChangeMark, EpochKind, IndexedMark } from '../../contract/history/kindIds'
+import type { ChangeMark, EpochKind } from '../../contract/history/kindIds'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
+import type { AuthorName } from './audit'
 import type { ChangeInput, GapInput } from './change'
 import type { ClusterRef } from './identity'
 
@@ -96,6 +97,8 @@ export interface ClusterRow extends ClusterRef {
 export interface ChangeRow extends Omit<ChangeInput, 'value' | 'marks' | 'seal'> {
   /** Set if the value has placeholders for credentials that an admin can open. */
   readonly isSealed?: true
+  /** Set if the filter `edited` has listed the change only because its lines are not indexed. */
+  readonly isUnindexed?: true
   readonly marks: readonly ChangeMark[]
   readonly epoch: number
 }
@@ -145,10 +148,8 @@ export interface ChangeFilter {
   /** Like `user`, but also matches the field manager. */
   readonly author?: string
   readonly by?: AuthorFilter
-  /** With `by`, leaves out the changes without a known user. The others are found through an index. */
-  readonly hasUser?: boolean
-  /** It cannot be combined with `text`. */
-  readonly mark?: IndexedMark
+  readonly mark?: ChangeMark
+  readonly origin?: ChangeInput['origin']
   readonly ops?: readonly ChangeOp[]
   /** Only deletions and the versions without a lease. It has no index, so combine it with `key`. */
   readonly withoutLease?: true
@@ -160,6 +161,11 @@ export interface ChangeFilter {
   readonly routine?: 'all' | AuthorFilter | undefined
   /** Case-insensitive substring of key or summary. */
   readonly text?: string
+  /**
+   * Leaves out most changes that lack one of the terms. The caller must check the others, because the index has the
+   * stored text without newer redactions. With `withUnindexed`, the changes whose lines it lacks are listed too.
+   */
+  readonly edited?: { readonly terms: readonly SearchTerm[]; readonly withUnindexed: boolean }
   readonly fromMs?: number
   readonly toMs?: number
   /** Also matches the changes that were not observed, and can have been written between `fromMs` and `toMs`. It adds `writtenBetween` to the rows. */
@@ -168,6 +174,13 @@ export interface ChangeFilter {
   readonly withoutRepeats?: boolean
   readonly fromRevision?: bigint
   readonly toRevision?: bigint
+}
+
+export interface SearchTerm {
+  /** Texts without white space, of which the key, the resource, the summary or an edited line must contain one. */
+  readonly anyOf: readonly string[]
+  /** The term is also met if the author contains this text. */
+  readonly orAuthor?: string
 }
 
 export interface ChangePosition {
@@ -241,21 +254,23 @@ export interface CountQuery {
   readonly toMs: number
   /** The writes of each of these intervals are divided evenly over it, or left out. They are disjoint and in order. */
   readonly spread?: readonly { readonly fromMs: number; readonly toMs: number; readonly isLeftOut?: true }[] | undefined
-  /** Counts the changes that retention has kept, instead of reading the totals that outlive them. */
-  readonly keptOnly?: boolean
 }
 
 export type CountedField = 'resource' | 'namespace' | 'manager'
 
 export interface CountSteps {
-  /** Whole minutes are much quicker. */
-  readonly stepMs: number
+  /** Without it, there is one step at the time 0. */
+  readonly stepMs?: number
   /** Whether a step includes its end instead of its start, as the window of a rule does. */
   readonly includesEnd?: boolean
-  readonly by?: readonly CountedField[]
+  readonly by?: readonly (CountedField | 'author')[]
+  /** Counts the changes that fail only the filter's `by`, instead of its matches. */
+  readonly isLeftOut?: boolean
 }
 
 export interface ChangeCount extends Pick<ChangeRow, 'op' | 'significance'>, Partial<Pick<ChangeRow, CountedField>> {
+  /** The candidates for the user. It is empty if none is known. */
+  readonly author?: readonly AuthorName[]
   /** The start of the time step, or with `includesEnd` its end. */
   readonly atMs: number
   readonly changes: number

@@ -1,12 +1,14 @@
 import type { Clock } from '@/lib/core/clock'
 import type { AlertStore } from '../interfaces/alerts'
 import type { AuditStore } from '../interfaces/audit'
+import type { BlockStore } from '../interfaces/blocks'
 import type { IncidentStore } from '../interfaces/incidents'
 import type { NotifyWriter } from '../interfaces/notify'
 import { type OperatorParts, operatorParts } from './access/operatorParts'
 import { createAlertWriter } from './alerts/alertWriter'
 import { createNotifyWriter } from './alerts/notifyWriter'
 import { createAuditWriter } from './audit/auditWriter'
+import { createBlockWriter } from './changes/blocks/blockWriter'
 import { perCluster } from './citus/perCluster'
 import type { Database } from './engine/database'
 import { databasePath, openForWriting, storeError } from './engine/openDatabase'
@@ -43,5 +45,6 @@ export const openAuditStore = (options: Options): Promise<AuditStore> =>
     (parts) => ({ ...createAuditWriter(parts), ...createLogWriter(parts), ...createBackupCheckWriter(parts) }),
     true,
   )
+export const openBlockStore = (options: Options): Promise<BlockStore> => open(options, createBlockWriter, true)
 export const openIncidentStore = (options: Options): Promise<IncidentStore> =>
   open(options, (parts) => ({ ...createIncidentWriter(parts), ...createProblemWriter(parts) }), true)

@@ -14,6 +14,7 @@ import { readChangeKinds } from './changes/read/changeKinds'
 import { createChangesReader } from './changes/read/changesReader'
 import { readCommitMark } from './changes/read/commitOrder'
 import { createCompareReader } from './changes/read/compareReader'
+import { countChanges } from './changes/read/countChanges'
 import { createKeysReader } from './changes/read/keysReader'
 import { createRedactionReader } from './changes/read/redactionReader'
 import { createSealReader } from './changes/seals'
@@ -129,7 +130,7 @@ function createQueries(db: Database): Queries {
   const parts = { ...strings, statements, epochs, values, pruned: createPrunedState(statements) }
   const valueAt = createValueAt(parts)
   const { differences, valueIdOf } = createCompareReader(parts)
-  const { changes, excludedCounts, countChanges } = createChangesReader(parts)
+  const changes = createChangesReader(parts)
 
   return {
     engine: db.engine,
@@ -152,8 +153,7 @@ function createQueries(db: Database): Queries {
     chainHead: async (cluster) => readNewestLink(statements, cluster.id).hash?.toString('hex') ?? null,
     changes,
     changeKinds: async (cluster, committed) => readChangeKinds(parts, cluster.id, committed),
-    excludedCounts,
-    countChanges,
+    countChanges: (...args) => countChanges(parts, ...args),
     ...createKeysReader(parts),
     valueAt,
     differences,

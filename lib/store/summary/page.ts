@@ -1,11 +1,10 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { firstIndex } from '../../core/firstIndex'
-import { foldCase } from '../../core/text/foldCase'
 import { readVarint, varintsOf } from '../value/varint'
 
 /**
  * Encodes the distinct summaries of a few hundred consecutive changes as one deflated page. That takes a tenth of their
- * size as rows, and lets a search scan them without reading any change.
+ * size as rows.
  *
  * Format: deflate(varint count ‖ (varint ID delta ‖ varint text length) … ‖ (text ‖ newline) …)
  */
@@ -53,7 +52,6 @@ export function unpackSummaries(packed: Uint8Array) {
   const body = at
   if (body + start !== bytes.length) throw new RangeError('a summary page is truncated')
   starts.push(start)
-  let folded: string | null = null
 
   function textAt(index: number): string | null {
     const from = starts[index]
@@ -65,31 +63,7 @@ export function unpackSummaries(packed: Uint8Array) {
   return {
     textOf: (wanted: number): string | null => textAt(indexOf(ids, wanted)),
     texts: (): ReadonlyMap<number, string> => new Map(ids.map((id, index) => [id, textAt(index) ?? ''])),
-    /** The IDs of all texts that contain a text from `foldCase`. False positives are possible. */
-    find(searched: string): number[] {
-      if (/\P{ASCII}/u.test(searched)) return ids.filter((_, index) => foldCase(textAt(index) ?? '').includes(searched))
-      const needle = needleOf(searched)
-      folded ??= foldedOf(bytes.subarray(body))
-      const found: number[] = []
-      for (let hit = folded.indexOf(needle); hit >= 0;) {
-        const index = lastAtOrBelow(starts, hit)
-        const [one, next] = [ids[index], starts[index + 1]]
-        if (one === undefined || next === undefined) break
-        found.push(one)
-        hit = folded.indexOf(needle, next)
-      }
-      return found
-    },
   }
-}
-
-/** Converts a search text for a search in bytes: one character per UTF-8 byte, in lower case. */
-export function needleOf(text: string): string {
-  return foldedOf(Buffer.from(text))
-}
-
-function foldedOf(bytes: Buffer): string {
-  return bytes.toString('latin1').toLowerCase()
 }
 
 function indexOf(ascending: readonly number[], wanted: number): number {

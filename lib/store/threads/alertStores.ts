@@ -1,7 +1,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { Clock } from '../../core/clock'
 import { metadataReads } from '../metadata/metadataReader'
-import { openAlertStore, openIncidentStore, openNotifyStore } from '../sql/openStores'
+import { openAlertStore, openBlockStore, openIncidentStore, openNotifyStore } from '../sql/openStores'
 import { openReader } from '../sql/reader'
 import type { StoreReader } from '../store'
 import { StoreThread } from './storeThread'
@@ -19,6 +19,12 @@ export async function openAlertStores(options: { databaseUrl: string; clock: Clo
   ])
   const reader: StoreReader = Object.assign(local, Object.fromEntries(remote))
   const [alerts, outbox] = [await openAlertStore(options), await openNotifyStore(options)]
-  const stores = { reader, alerts, outbox, incidents: await openIncidentStore(options) }
+  const stores = {
+    reader,
+    alerts,
+    outbox,
+    incidents: await openIncidentStore(options),
+    blocks: await openBlockStore(options),
+  }
   return { ...stores, close: () => Promise.all(Object.values(stores).map((store) => store.close())) }
 }

@@ -62,7 +62,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'activity', 'topWriters', 'resourcesOf', 'storedNames', 'storedValues', 'horizons', 'prunedRanges', 'retentionCost', 'storedSizes',
     'uiPolicy', 'retentionState', 'metricNames', 'series', 'samples', 'alerts', 'alert', 'alertCounts', 'alertHistory',
     'alertTransitionsAfter', 'earlierTexts', 'alertEngine', 'auditSpan', 'authorsOf', 'notableRequests', 'clientLoads', 'verifyAudit',
-    'lastAuditMs', 'auditCoverage', 'auditPeriods', 'commitMark', 'authorNames', 'excludedCounts', 'countChanges', 'purgeCount',
+    'lastAuditMs', 'auditCoverage', 'auditPeriods', 'commitMark', 'authorNames', 'countChanges', 'purgeCount',
     'logEntries', 'logCounts', 'logSources', 'outboxCounts', 'notifiedOf', 'messagesAbout', 'notifyState', 'derivedThrough',
     'notifyGroups', 'memberStates', 'incidents', 'incident', 'incidentNotes', 'analysisResults', 'analysisProgress',
     'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',

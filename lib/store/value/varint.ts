@@ -16,11 +16,11 @@ export function readVarint(bytes: Uint8Array, from: number): { value: number; en
   throw new RangeError('a varint is truncated')
 }
 
-export function varintsOf(numbers: readonly number[]): Buffer {
+export function varintsOf(numbers: ArrayLike<number>): Buffer {
   const bytes = Buffer.allocUnsafe(numbers.length * maxBytes)
   let at = 0
-  for (const number of numbers) {
-    let rest = number
+  for (let index = 0; index < numbers.length; index++) {
+    let rest = numbers[index] ?? 0
     while (rest > 0x7f) {
       bytes[at++] = (rest & 0x7f) | 0x80
       rest = Math.floor(rest / 128)
@@ -28,4 +28,22 @@ export function varintsOf(numbers: readonly number[]): Buffer {
     bytes[at++] = rest
   }
   return bytes.subarray(0, at)
+}
+
+/** Reads a whole list. It is several times as fast as `readVarint` for each number. */
+export function readVarints(bytes: Uint8Array): Float64Array {
+  const numbers = new Float64Array(bytes.length)
+  let count = 0
+  let value = 0
+  let scale = 1
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at] ?? 0
+    value += (byte & 0x7f) * scale
+    scale *= 128
+    if (byte >= 0x80) continue
+    numbers[count++] = value
+    value = 0
+    scale = 1
+  }
+  return numbers.subarray(0, count)
 }

@@ -10,6 +10,7 @@ import { dayMs, hourMs } from '../../../lib/core/time/lengths'
 import { openAuditStore, openReader, openWriter, type StoreWriter } from '../../../lib/store'
 import { createDeriver } from '../../../lib/workloads/deriver'
 import type { WrittenBatch } from './agedCluster'
+import { indexHistory } from './indexHistory'
 
 /** Records, derives, attributes and prunes the writes of `agedCluster.ts` with the collector's own code. */
 
@@ -107,6 +108,7 @@ export async function openAgedHistory(databaseUrl: string, fromMs: number) {
       await audit.drop(cluster, atMs - clusterDefaults.auditKeepMs)
       await runRetention(writer, atMs, policy)
       ownership = await acquire()
+      await indexHistory({ databaseUrl, reader, cluster })
     },
     async close(): Promise<void> {
       await writer.release(cluster, ownership)

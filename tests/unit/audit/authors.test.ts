@@ -133,9 +133,13 @@ describe('the filter by author', () => {
     await append([write(1n, 'shop'), write(2n, 'shop'), write(3n, 'payroll'), write(20_001n, 'shop')])
     const by = { names: ['-kubectl'], people: false, audited: [], firstReads: [] }
     const countsFor = (namespaces: string[] | null, filter = {}) =>
-      limitedReader(reader, { role: 'viewer', clusters: null, namespaces }).excludedCounts(cluster, { by, ...filter })
-    expect(await countsFor(null)).toEqual([{ candidates: [], manager: 'kubectl', changes: 4 }])
-    expect(await countsFor(['shop'])).toEqual([{ candidates: [], manager: 'kubectl', changes: 3 }])
+      limitedReader(reader, { role: 'viewer', clusters: null, namespaces }).countChanges(
+        cluster,
+        { by, ...filter },
+        { by: ['author', 'manager'], isLeftOut: true },
+      )
+    expect(await countsFor(null)).toMatchObject([{ author: [], manager: 'kubectl', changes: 4 }])
+    expect(await countsFor(['shop'])).toMatchObject([{ author: [], manager: 'kubectl', changes: 3 }])
     expect(await countsFor(['shop'], { namespaces: ['payroll'] })).toEqual([])
   })
 

@@ -245,6 +245,7 @@ it('analyzes an archived cluster, and reports a failed write until one succeeds'
   const [stop, errors] = [new AbortController(), []]
   await runRecorders({
     reader: db.reader,
+    index: { reader: db.reader, blocks: { maintainBlocks: async () => 'done' } },
     store: {
       saveAnalysis: (cluster, update) =>
         cluster === leased && errors.length === 0

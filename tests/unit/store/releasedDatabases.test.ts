@@ -95,6 +95,7 @@ const known = {
   22: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   23: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
   24: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
+  25: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -163,7 +164,7 @@ describe('databases written by released versions', () => {
       expect(await reader.changes(cluster, { text: 'ready' }, all)).toEqual(ready)
       const tables = openTables(path.join(folder, 'etcdscope.db'))
       onTestFinished(tables.close)
-      expect(tables.cell('SELECT count(*) FROM summary_filter')).toBe(tables.cell('SELECT count(*) FROM summary_page'))
+      expect(tables.cell('SELECT sum(changes) FROM change_block')).toBe(tables.cell('SELECT count(*) FROM change'))
 
       const ownership = await writer.acquire(cluster, 'test', 60_000, systemClock.nowMs(), () => true)
       if (ownership === null) throw new Error('the lease was refused')

@@ -1,3 +1,4 @@
+import { showLine } from '@/app/_client/keyName'
 import type { Column } from '@/app/_ui/DataTable'
 import { Bytes, Revision } from '@/app/_ui/Figures'
 import { Icon } from '@/app/_ui/Icon'
@@ -5,6 +6,7 @@ import type { Change } from '@/lib/contract'
 import { printKeyName } from '@/lib/core/text/printedKey'
 import { authorOf } from '@/lib/format/author'
 import { foundLater, typeHint, typeLabelOf } from '@/lib/format/changeLabels'
+import { matchFirst } from '@/lib/format/matchedLine'
 import { ChangeSummary, ChangeTime, Manager, ObjectName, OpMark, Writer } from '../change/ChangeParts'
 import { objectTitle } from '../objectNames'
 import { GroupSummary, groupNameParts } from './GroupParts'
@@ -119,7 +121,14 @@ export const changeColumns: readonly Column<LogRow>[] = [
     narrow: 'line',
     head: 'Change',
     width: 'minmax(200px, 3.2fr)',
-    cell: (change) => <ChangeSummary change={change} />,
+    cell: (change) =>
+      change.matchedLine === undefined ? (
+        <ChangeSummary change={change} />
+      ) : (
+        <span className="mono" title={`${change.summary}\n${showLine(change.matchedLine)}`}>
+          {showLine(matchFirst(change.matchedLine))}
+        </span>
+      ),
     group: (row) => <GroupSummary {...row} />,
     text: (change) => change.summary,
   }),

@@ -1,5 +1,6 @@
 import { certaintyCodes, codeOf } from '../../codes'
 import type { Attribution, AuditStore, StoredRequest } from '../../interfaces/audit'
+import { forgetBlocks } from '../changes/blocks/forgetBlocks'
 import { bitsOf } from '../changes/markColumns'
 import { findEpochId } from '../clusters/epochReader'
 import { int, int64 } from '../engine/columns'
@@ -42,9 +43,9 @@ export function createAttributionWriter({ statements, pageOf, write, wordIdOf }:
 
   function save(epochId: number, attribution: Attribution, wordIds: Map<string, number>): void {
     const { revision, certainty, candidates, isByOtherAccount } = attribution
-    for (const table of isByOtherAccount === undefined ? [] : ['change', 'marked_change']) {
+    if (isByOtherAccount !== undefined) {
       const marks = isByOtherAccount ? `marks | (${otherAccountBit})` : `marks & (${~otherAccountBit})`
-      statements.run(`UPDATE ${table} SET marks = ${marks} WHERE epoch_id = ? AND revision = ?`).run(epochId, revision)
+      statements.run(`UPDATE change SET marks = ${marks} WHERE epoch_id = ? AND revision = ?`).run(epochId, revision)
     }
     const [first] = candidates
     if (first === undefined) {
@@ -102,7 +103,14 @@ export function createAttributionWriter({ statements, pageOf, write, wordIdOf }:
             attribution.isByOtherAccount !== undefined || stored.get(attribution.revision) !== columnsOf(attribution),
         )
         // The IDs are cached for one transaction only, because retention deletes words that are unused.
-        const saveAll = (wordIds: Map<string, number>) => changed.map((one) => save(epochId, one, wordIds))
+        const saveAll = (wordIds: Map<string, number>) => {
+          for (const one of changed) save(epochId, one, wordIds)
+          forgetBlocks(
+            statements,
+            epochId,
+            changed.map(({ revision }) => revision),
+          )
+        }
         if (changed.length > 0) write(() => saveAll(new Map()))
         await new Promise(setImmediate)
       }

@@ -12,6 +12,7 @@ import {
 import type { ClusterRef } from '../../interfaces/identity'
 import type { LogWriter } from '../../interfaces/logs'
 import type { OperatorParts } from '../access/operatorParts'
+import { forgetBlocksAround } from '../changes/blocks/forgetBlocks'
 import { blob, int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { anonymizePeople } from '../retention/writesOfPeople'
@@ -126,10 +127,11 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'cou
         if (authorsBeforeMs !== undefined) {
           const expired = { clusterId: cluster.id, beforeMs: authorsBeforeMs, automation }
           const unnamedId = anonymizePeople(statements, wordIdOf, expired)
-          const removed = statements
-            .run(`DELETE FROM audit_match WHERE epoch_id IN (SELECT id FROM epoch WHERE cluster_id = ?)
-               AND (SELECT last_ms FROM audit_page AS p WHERE p.id = page_id) < ? AND who_id <> ?`)
-            .run(cluster.id, authorsBeforeMs, unnamedId ?? -1)
+          const named = `audit_match WHERE epoch_id IN (SELECT id FROM epoch WHERE cluster_id = ?)
+            AND (SELECT last_ms FROM audit_page AS p WHERE p.id = page_id) < ? AND who_id <> ?`
+          const values = [cluster.id, authorsBeforeMs, unnamedId ?? -1]
+          forgetBlocksAround(statements, named, ...values)
+          const removed = statements.run(`DELETE FROM ${named}`).run(...values)
           if (removed.changes > 0 || unnamedId !== null) deleteUnusedAuthorWords(statements)
         }
         const old = 'audit_page WHERE cluster_id = ? AND last_ms < ? AND packed IS NOT NULL'

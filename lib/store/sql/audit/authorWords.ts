@@ -33,6 +33,22 @@ export function namesInWord(word: string): AuthorName[] {
   })
 }
 
+const wordsPerRead = 256
+
+/** Returns a function that reads a word by its ID. Use it for one query only, because an unused ID is given out again. */
+export function createAuthorWordReader(statements: Statements): (id: number) => string {
+  const ranges = new Map<number, Map<number, string>>()
+  const read = (range: number) =>
+    new Map(
+      statements
+        .select({ id: int, text })
+        .from(`audit_word WHERE id >= ? AND id < ? AND instr(text, '\n') = 0`)
+        .all(range * wordsPerRead, (range + 1) * wordsPerRead)
+        .map(({ id, text }) => [id, text]),
+    )
+  return (id) => (id === 0 ? '' : (ranges.getOrInsertComputed(Math.floor(id / wordsPerRead), read).get(id) ?? ''))
+}
+
 const isUsed = 'EXISTS (SELECT 1 FROM audit_match AS m WHERE m.who_id = audit_word.id)'
 
 export function allAuthorWords(statements: Statements): { id: number; text: string }[] {

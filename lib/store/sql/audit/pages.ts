@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto'
 import { unpackRequests } from '../../audit/requestPage'
 import type { AuditRequest } from '../../interfaces/audit'
 import { blob, int, text } from '../engine/columns'
-import { foldedText } from '../engine/dialect'
 import type { Statements } from '../engine/statements'
 
 /** Returns an empty list if retention has removed the page's content. */
@@ -72,14 +71,4 @@ export function clientText({ user, agent, verb, resource, subresource, namespace
 export function clientOf(text: string) {
   const [user = '', agent = '', verb = '', resource = '', everywhere = ''] = text.split('\n')
   return { user, agent, verb, resource, everywhere: everywhere === '*' }
-}
-
-/**
- * Selects the IDs of `authorWord` strings that contain a folded text, which it binds. A slash or a space matches either,
- * or a colon.
- */
-export function matchingAuthorIdsSql(searched: string): string {
-  const spellings = foldedText(`text || '\n' || replace(text, ':', ' ')`, searched)
-  return `SELECT id FROM audit_word WHERE instr(text, '\n') = 0
-    AND instr(replace(${spellings}, '/', ' '), replace(?, '/', ' ')) > 0`
 }

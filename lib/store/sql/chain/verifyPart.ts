@@ -9,8 +9,8 @@ import { containsHead } from '../retention/replacedHeads'
 import type { ChainFinding } from './findings'
 import { type EpochFacts, type HistoryHead, readHistoryHead } from './historyHead'
 import { verifyAuthors } from './verifyAuthors'
+import { verifyBlocks } from './verifyBlocks'
 import { type LinkShare, verifyChain } from './verifyChain'
-import { verifyCounts } from './verifyCounts'
 import { verifyEndedKeys } from './verifyEndedKeys'
 import { verifyVersions } from './verifyVersions'
 
@@ -127,7 +127,7 @@ async function checkRows(
     finding ??=
       aboveCursor(statements, epoch) ??
       (await verifyVersions(statements, cluster, epoch, signal, () => advance(work.versions))) ??
-      (await verifyCounts(statements, epoch, signal))
+      (await verifyBlocks(statements, epoch, signal))
   }
   return finding ?? verifyEndedKeys(statements, cluster, epochs, signal)
 }

@@ -5,8 +5,7 @@ import { blob, flag, int, ofTable, type RowOf, text } from '../engine/columns'
 import type { Dialect } from '../engine/dialect'
 import { createIdAllocator } from '../engine/idAllocator'
 import type { Insert, Statements } from '../engine/statements'
-import { forgetCountsOfKey } from './sums/changeCounts'
-import { forgetSumsOfKey } from './sums/periodSums'
+import { forgetBlocksAround } from './blocks/forgetBlocks'
 
 export type KeyWriter = ReturnType<typeof createKeyWriter>
 
@@ -114,10 +113,9 @@ export function createKeyWriter(
         insert([row.id, clusterId, change.key, resourceId, namespaceId, nameTail, name])
       } else if (!isSame) {
         keepDescription(clusterId, row.id)
-        if (row.resourceId !== resourceId || row.namespaceId !== namespaceId) {
-          forgetSumsOfKey(statements, clusterId, row.id)
-          forgetCountsOfKey(statements, row.id)
-        }
+        // Changes count under the present resource and namespace of their key.
+        if (row.resourceId !== resourceId || row.namespaceId !== namespaceId)
+          forgetBlocksAround(statements, `change ${dialect.indexedBy('change_key')} WHERE key_id = ?`, row.id)
         describe.run(resourceId, namespaceId, nameTail, name, row.id)
       }
       if (row.isEnded) revive.run(row.id)

@@ -1,10 +1,4 @@
-import {
-  type ChangeMark,
-  changeMarks,
-  type Holders,
-  indexedMarks,
-  routineMarks,
-} from '../../../contract/history/kindIds'
+import { type ChangeMark, changeMarks, type Holders } from '../../../contract/history/kindIds'
 import { codeOf } from '../../codes'
 import type { ChangeInput, ChangeRow } from '../../store'
 
@@ -21,11 +15,7 @@ export interface StoredMarks {
 export const bitsOf = (marks: readonly ChangeMark[]): number =>
   (marks.reduce((bits, mark) => bits | (1 << codeOf(changeMarks, mark)), 0) << 16) >> 16
 
-const indexedBits = bitsOf([...indexedMarks, ...routineMarks])
 const unmarked: Marks = { marks: [] }
-
-/** Whether the change needs a row in `marked_change`. */
-export const isIndexed = (markBits: number | null): boolean => ((markBits ?? 0) & indexedBits) !== 0
 
 export const encodeMarks = ({ marks = [], holders }: Pick<ChangeInput, keyof Marks>): StoredMarks => ({
   markBits: bitsOf(marks),

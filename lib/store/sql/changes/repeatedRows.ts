@@ -17,7 +17,7 @@ const originalOf = (c: string) => `change AS p WHERE p.key_id = ${c}.key_id AND 
         JOIN epoch AS e ON e.cluster_id = line.cluster_id AND e.epoch = line.continues)
     SELECT id FROM line WHERE depth > 0)`
 
-/** Only the revisions that the continued epoch has get the condition, so the others can still be read from counts. */
+/** Only the revisions that the continued epoch has get the condition, so the others can still be counted from blocks. */
 export function withoutRepeatedRows(range: RevisionRange, { id, resumesAfter }: EpochBounds): RevisionRange[] {
   if (resumesAfter === null) return [range]
   const { sql = '', values = [] } = range.only ?? {}

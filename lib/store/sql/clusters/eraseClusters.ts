@@ -28,8 +28,7 @@ export const clusterTables: readonly OwnedTable[] = [
     by: 'cluster_id',
     owns: [
       ...by('epoch_id', 'change', 'late_change', 'gap', 'horizon', 'resource_cursor', 'derivation', 'workload'),
-      ...by('epoch_id', 'summary_fresh', 'summary_page', 'summary_filter', 'audit_match', 'marked_change', 'census'),
-      ...by('epoch_id', 'unobserved', 'change_count'),
+      ...by('epoch_id', 'summary_fresh', 'summary_page', 'audit_match', 'unobserved', 'change_block'),
     ],
   },
   {

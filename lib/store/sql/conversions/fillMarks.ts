@@ -1,6 +1,6 @@
 import { type ChangeMark, changeMarks, type Holders } from '@/lib/contract/history/kindIds'
 import { unpackSummaries } from '../../summary/page'
-import { encodeMarks, isIndexed } from '../changes/markColumns'
+import { encodeMarks } from '../changes/markColumns'
 import { blob, int, int64, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import type { Conversion } from './conversion'
@@ -75,11 +75,9 @@ function markPage(statements: Statements, epochId: number, through: bigint): big
   const update = statements.run(
     'UPDATE change SET marks = ?, holders = ? WHERE epoch_id = ? AND revision = ? AND ordinal = ?',
   )
-  const index = statements.upsert('marked_change', 'epoch_id, revision, ordinal', 'marks')
   for (const { revision, ordinal, summaryId } of changes) {
     const { markBits = 0, holdersJson = null } = marked.get(summaryId) ?? {}
     update.run(markBits, holdersJson, epochId, revision, ordinal)
-    if (isIndexed(markBits)) index.run(epochId, revision, ordinal, markBits)
   }
   return after
 }

@@ -4,7 +4,8 @@ import type { ClusterRef } from '../../interfaces/identity'
 import type { PurgeOptions, Purger } from '../../interfaces/purge'
 import { appendToOperatorLog } from '../access/operatorLog'
 import { checksumBytes, createChainWriter } from '../chain/chainWriter'
-import { encodeMarks, isIndexed } from '../changes/markColumns'
+import { forgetBlocksOfVersions, type KeyAtRevision } from '../changes/blocks/forgetBlocks'
+import { encodeMarks } from '../changes/markColumns'
 import { sealColumns } from '../changes/seals'
 import { perCluster } from '../citus/perCluster'
 import { createChangeCounterWriter } from '../clusters/changeCounters'
@@ -86,8 +87,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       )
     if (changes !== 1) throw new LinkMismatch(seq)
     const here = 'epoch_id = ? AND revision = ? AND ordinal = ?'
-    const keyIds = new Set<number>()
-    const index = statements.upsert('marked_change', 'epoch_id, revision, ordinal', 'marks')
+    const versions: KeyAtRevision[] = []
     for (const change of replaced) {
       const { revision, ordinal, value, fingerprint } = change
       const { markBits, holdersJson } = encodeMarks(change)
@@ -100,11 +100,11 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
         statements
           .run(`UPDATE change SET seal = ?, seal_key = ? WHERE ${here}`)
           .run(...sealColumns(change.seal), epoch.id, revision, ordinal)
-      if (isIndexed(markBits)) index.run(epoch.id, revision, ordinal, markBits)
       if (change.name !== undefined) renameThrough(statements, keyId, seq, change.name)
-      keyIds.add(keyId)
+      versions.push({ keyId, revision })
     }
-    for (const keyId of keyIds) purgeScriptMessages(statements, epoch.id, keyId)
+    forgetBlocksOfVersions(statements, epoch.id, versions)
+    for (const keyId of new Set(versions.map((one) => one.keyId))) purgeScriptMessages(statements, epoch.id, keyId)
   }
 
   const log = (cluster: ClusterRef, by: string, note: string) =>

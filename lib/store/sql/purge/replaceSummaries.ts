@@ -12,7 +12,7 @@ interface NewSummary {
 }
 
 /**
- * Gives changes new summaries, and removes unused texts from summary pages and search filters. A new text gets a new
+ * Gives changes new summaries, and removes unused texts from summary pages. A new text gets a new
  * ID, because readers cache pages. Call it inside a transaction, with `changes` in ascending order of revision.
  */
 export function replaceSummaries(statements: Statements, epochId: number, changes: readonly NewSummary[]): void {

@@ -2,42 +2,50 @@ import { maxInt64 } from '@/lib/core/int64'
 import { OP_DELETE } from '../../codes'
 import type { ClusterRef, Ownership } from '../../store'
 import { newestSeq } from '../chain/historyHead'
-import { countNextBlock } from '../changes/sums/changeCounts'
 import { createEpochReader } from '../clusters/epochReader'
-import { blob, int } from '../engine/columns'
-import { createClassCounts, type SomeChanges } from './classCounts'
-import { eventsLabel } from './horizons'
+import { blob, int, int64 } from '../engine/columns'
 import type { RetainParts } from './retain'
 import type { SweepOptions } from './sweepValues'
 
-/** Counts the changes that were stored since the last census, and marks the keys that they deleted (ADR 0099). */
+const changesPerStep = 5_000
+
+/** A FROM clause of changes `c` that ends in a condition, and the values that it binds. */
+type SomeChanges = readonly [sql: string, ...values: unknown[]]
+
+/**
+ * Marks the keys that the changes since the last census have deleted (ADR 0099). That one saw the revisions up to
+ * `census_through`, without the late changes that were stored after the hash chain link `census_late_seq`.
+ */
 export async function takeCensus(
   parts: RetainParts,
   cluster: ClusterRef,
   ownership: Ownership,
   { pause, signal }: SweepOptions,
-  withSums: boolean,
 ) {
   const { statements, owners, write } = parts
-  const upsert = statements.upsert('census', 'epoch_id, class', 'changes, first_revision, through, late_seq')
+  const last = statements
+    .select({ after: int64('coalesce(census_through, -1)'), lateSeq: int('coalesce(census_late_seq, 0)') })
+    .from('epoch WHERE id = ?')
+  const inRange = 'change AS c WHERE c.epoch_id = ? AND c.revision > ? AND c.revision <= ?'
+  const end = statements
+    .select(int64('c.revision'))
+    .from(`${inRange} ORDER BY c.revision LIMIT 1 OFFSET ${changesPerStep}`)
+  const late = `late_change AS l
+    ${statements.dialect.lookupJoin('change', 'c', 'c.epoch_id = l.epoch_id AND c.revision = l.revision AND c.ordinal = l.ordinal')}
+    WHERE l.epoch_id = ? AND l.seq > ? AND l.revision + 0 <= ?`
   for (const { id: epochId, cursor } of createEpochReader(statements).all(cluster.id)) {
     const step = () => {
       owners.check(cluster.id, ownership)
-      const counter = createClassCounts(statements, epochId, eventsLabel(statements))
-      const before = counter.stored()
-      const { changes, through } = counter.step(before.through, cursor)
-      const lateSeq = newestSeq(statements, cluster.id)
-      for (const count of counter.add(counter.add(before.counts, before.late), changes))
-        upsert.save({ ...count, firstRevision: counter.oldest(count)?.revision ?? null, epochId, through, lateSeq })
-      for (const some of [before.late, changes]) markEndedKeys(parts, cluster, epochId, some)
+      const { after = -1n, lateSeq = 0 } = last.get(epochId) ?? {}
+      const through = end.get(epochId, after, cursor) ?? cursor
+      markEndedKeys(parts, cluster, epochId, [late, epochId, lateSeq, after])
+      markEndedKeys(parts, cluster, epochId, [inRange, epochId, after, through])
+      statements
+        .run('UPDATE epoch SET census_through = ?, census_late_seq = ? WHERE id = ?')
+        .run(through, newestSeq(statements, cluster.id), epochId)
       return through
     }
     while (!signal.aborted && write(step) < cursor) await pause()
-    const block = () => {
-      owners.check(cluster.id, ownership)
-      return countNextBlock(statements, { id: epochId, cursor })
-    }
-    while (withSums && !signal.aborted && write(block) < cursor) await pause()
   }
 }
 

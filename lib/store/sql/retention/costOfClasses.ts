@@ -1,5 +1,6 @@
 import type { RetentionClass } from '@/lib/contract'
 import { maxBigInt } from '@/lib/core/int64'
+import { type Kind, significanceOf } from '../../block/kinds'
 import {
   CLASS_CONFIGURATION,
   classCodes,
@@ -12,11 +13,14 @@ import type { ClassCost, Cutoffs } from '../../interfaces/retention'
 import type { ClusterRef } from '../../store'
 import { changeOfKeyAt } from '../changes/changeColumns'
 import { existingKeys } from '../changes/existingKeys'
+import { countGroups } from '../changes/read/countChanges'
+import { matchingRows } from '../changes/read/matchingRows'
+import { selectionOf } from '../changes/read/selection'
 import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
+import { createLabelReader } from '../clusters/labels'
 import { flag, int, int64 } from '../engine/columns'
 import { nextTurn } from '../engine/readTurns'
 import type { Statements } from '../engine/statements'
-import { type ClassCount, createClassCounts, noCounts } from './classCounts'
 import { classCodeOf, eventsLabel, isEditSql } from './horizons'
 import { rowBytes, sampledSizes } from './storedSizes'
 
@@ -63,7 +67,7 @@ export async function costOfClasses(
       return cutoffMs === null ? null : epochs.revisionAt(epoch, cutoffMs)
     })
     const scan: Scan = { statements, cluster, epoch, events, limits, tallies, signal }
-    await countExpired(scan, await countChanges(scan))
+    await countClasses(scan)
     if (limits.some((limit) => limit !== null)) await subtractCurrent(scan)
     await subtractBeforeEdits(scan)
     await sampleBytes(scan)
@@ -84,51 +88,37 @@ function costOf(tally: Tally | undefined): ClassCost {
   }
 }
 
-/** Adds the changes since the last census to its counts. */
-async function countChanges(scan: Scan): Promise<ClassCount[]> {
-  const counter = createClassCounts(scan.statements, scan.epoch.id, scan.events)
-  const { counts, through, late } = counter.stored()
-  const totals = await addRange(scan, counter.add(counts, late), through, scan.epoch.cursor)
-  for (const count of totals) {
-    const [tally, oldest] = [scan.tallies[count.class], counter.oldest(count)]
-    if (tally === undefined || oldest === undefined) continue
-    tally.changes += count.changes
-    tally.oldestMs = Math.min(oldest.atMs, tally.oldestMs ?? oldest.atMs)
-  }
-  return totals
+/** The class of a kind of change, without regard to its author. */
+function classOfKind({ code, resourceId }: Readonly<Kind>, events: number): number {
+  const isEvent = significanceOf(code) >= FIRST_INSIGNIFICANT && resourceId === events
+  return classCodeOf(code >= NAMED_HEARTBEAT ? FIRST_INSIGNIFICANT : significanceOf(code), isEvent)
 }
 
-async function countExpired(scan: Scan, totals: readonly ClassCount[]): Promise<void> {
-  let [counts, after] = [noCounts, -1n]
-  for (const limit of scan.limits.filter((one) => one !== null).sort((a, b) => Number(a - b))) {
-    if (limit === after) continue
-    // A cutoff near the end is reached sooner from there.
-    const isNearEnd = scan.epoch.cursor - limit < limit - after
-    const later = isNearEnd ? await addRange(scan, noCounts, limit, scan.epoch.cursor) : []
-    counts = isNearEnd
-      ? totals.map((total, at) => ({ ...total, changes: total.changes - (later[at]?.changes ?? 0) }))
-      : await addRange(scan, counts, after, limit)
-    for (const [at, tally] of scan.tallies.entries())
-      if (scan.limits[at] === limit) tally.freed += counts[at]?.changes ?? 0
-    after = limit
-  }
-}
-
-async function addRange(
-  { statements, epoch, events, signal }: Scan,
-  start: ClassCount[],
-  after: bigint,
-  limit: bigint,
-) {
-  const counter = createClassCounts(statements, epoch.id, events)
-  let counts = start
-  for (let from = after; from < limit; await nextTurn()) {
+/** Counts the changes of each class, and those up to its cutoff. */
+async function countClasses({ statements, cluster, epoch, events, limits, tallies, signal }: Scan): Promise<void> {
+  const parts = { statements, epochs: createEpochReader(statements), labels: createLabelReader(statements) }
+  const selection = selectionOf(parts, cluster, {})
+  if (selection === null) return
+  const groupOf = (kind: Readonly<Kind>) => classOfKind(kind, events)
+  const ends = [...new Set([...limits.filter((limit) => limit !== null), epoch.cursor])].sort((a, b) => Number(a - b))
+  const seen = new Set<number>()
+  for (const [at, to] of ends.entries()) {
     signal?.throwIfAborted()
-    const { changes, through } = counter.step(from, limit)
-    counts = counter.add(counts, changes)
-    from = through
+    const span = { epoch, from: (ends[at - 1] ?? -1n) + 1n, to, after: null }
+    const counts = (await countGroups(statements, [span], selection, { groupOf, withAuthors: false })).get(0) ?? []
+    for (const [code, tally] of tallies.entries()) {
+      const changes = counts[code] ?? 0
+      tally.changes += changes
+      if (to <= (limits[code] ?? -1n)) tally.freed += changes
+      if (changes === 0 || seen.has(code)) continue
+      seen.add(code)
+      const kinds = { ...selection.kinds, verdictsOf: (kind: Readonly<Kind>) => Number(groupOf(kind) === code) }
+      const options = { order: 'asc', isBrief: true, isExact: false, parts: ['times'] } as const
+      const first = matchingRows(statements, span, { ...selection, kinds }, options).find((one) => one !== null)
+      const oldestMs = first && first.block.firstMs + (first.block.column('times')[first.rows[0] ?? 0] ?? 0)
+      if (oldestMs !== undefined) tally.oldestMs = Math.min(oldestMs, tally.oldestMs ?? oldestMs)
+    }
   }
-  return counts
 }
 
 /** Subtracts each key's newest change at or below its class's cutoff, because retention keeps that change. */

@@ -1,15 +1,13 @@
 import { AppError } from '@/lib/core/errors'
+import { firstIndex } from '@/lib/core/firstIndex'
 import type { ChainWriter, LinkEpoch } from '../chain/chainWriter'
 import { checksumBytes } from '../chain/chainWriter'
 import { newestSeq } from '../chain/historyHead'
-import { countAgain } from '../changes/sums/changeCounts'
-import { forgetSums } from '../changes/sums/periodSums'
+import { forgetBlocks, forgetBlocksOfVersions } from '../changes/blocks/forgetBlocks'
 import { blob, int, int64, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { hasFailedSql } from '../workloads/workloadColumns'
 import type { PrunableChange } from './choosePrunable'
-import { createClassCounts } from './classCounts'
-import { eventsLabel } from './horizons'
 import type { LinkRun } from './linkRuns'
 import { type PrunedKey, storePrunedRanges, sumText } from './prunedRanges'
 import { pruneSummaries } from './pruneSummaries'
@@ -46,30 +44,23 @@ export function pruneRun(
     throw new RunMismatch('a purge changed the history after it was verified')
   }
   const remove = statements.returning(
-    { summaryId: int.orNull, atMs: int },
+    { summaryId: int.orNull },
     'DELETE FROM change WHERE epoch_id = ? AND revision = ? AND ordinal = ?',
   )
-  const revisions = JSON.stringify(removed.map(({ revision }) => String(revision)))
-  const deleted = createClassCounts(statements, run.epochId, eventsLabel(statements)).removing(revisions, () =>
-    statements.each(removed, ({ revision, ordinal }) => [remove, run.epochId, revision, ordinal]),
-  )
-  const timesMs = deleted.flatMap((rows) => rows.map(({ atMs }) => atMs)).sort((a, b) => a - b)
-  forgetSums(statements, clusterId, timesMs[0] ?? 0, timesMs.at(-1))
-  countAgain(
+  const deleted = statements.each(removed, ({ revision, ordinal }) => [remove, run.epochId, revision, ordinal])
+  statements
+    .run(`DELETE FROM audit_match WHERE epoch_id = ? AND revision ${statements.dialect.inIntegers} AND NOT EXISTS
+      (SELECT 1 FROM change AS c WHERE c.epoch_id = audit_match.epoch_id AND c.revision = audit_match.revision)`)
+    .run(run.epochId, JSON.stringify(removed.map(({ revision }) => String(revision))))
+  const summaryRefs = removed.map(({ revision }, at) => ({ revision, summaryId: deleted[at]?.[0]?.summaryId ?? null }))
+  pruneSummaries(statements, run.epochId, summaryRefs)
+  const pruned = prunedKeys(statements, run.epochId, removed)
+  forgetBlocks(
     statements,
     run.epochId,
     removed.map(({ revision }) => revision),
   )
-  const deleteOrphans = (table: string) =>
-    statements
-      .run(`DELETE FROM ${table} WHERE epoch_id = ? AND revision ${statements.dialect.inIntegers} AND NOT EXISTS
-       (SELECT 1 FROM change AS c WHERE c.epoch_id = ${table}.epoch_id AND c.revision = ${table}.revision)`)
-      .run(run.epochId, revisions)
-  deleteOrphans('audit_match')
-  deleteOrphans('marked_change')
-  const summaryRefs = removed.map(({ revision }, at) => ({ revision, summaryId: deleted[at]?.[0]?.summaryId ?? null }))
-  pruneSummaries(statements, run.epochId, summaryRefs)
-  const pruned = prunedKeys(statements, run.epochId, removed)
+  forgetBlocksOfVersions(statements, run.epochId, pruned.flatMap(lastRemovedVersions))
   sum.value = storePrunedRanges(statements, run.epochId, pruned, sum.value)
   const ended = pruned.filter(({ kept }) => kept.length === 0)
   forgetKeys(parts, clusterId, ended)
@@ -109,6 +100,13 @@ export function pruneRun(
   })
   return { keys }
 }
+
+/** The removed versions that a kept one follows. */
+const lastRemovedVersions = ({ keyId, removed, kept }: PrunedKey) =>
+  kept.flatMap((next) => {
+    const revision = removed[firstIndex(0, removed.length, (at) => (removed[at] ?? 0n) > next) - 1]
+    return revision === undefined ? [] : { keyId, revision }
+  })
 
 /** Groups the deleted changes by key. Call it after deleting them, with each key's revisions in ascending order. */
 function prunedKeys(statements: Statements, epochId: number, all: readonly PrunableChange[]): PrunedKey[] {

@@ -1,8 +1,7 @@
 import { maxInt64 } from '@/lib/core/int64'
 import { packSummaries } from '../../summary/page'
-import { blob, int64, type RowOf } from '../engine/columns'
+import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { dropFilter, filteredColumns, putFilter } from '../summaries/summaryFilters'
 import { pageStart, unpackSummaryPage } from '../summaries/summaryReader'
 
 const pageColumns = { through: int64('through_revision'), texts: blob, after: pageStart }
@@ -35,13 +34,12 @@ export interface Removed {
 function prunePage(statements: Statements, epochId: number, row: RowOf<typeof pageColumns>): void {
   const { through, texts, after } = row
   const remaining = statements
-    .select(filteredColumns)
+    .select({ summaryId: int.orNull })
     .from('change WHERE epoch_id = ? AND revision > ? AND revision <= ?')
     .all(epochId, after, through)
   const here = 'epoch_id = ? AND through_revision = ?'
   if (remaining.length === 0) {
     statements.run(`DELETE FROM summary_page WHERE ${here}`).run(epochId, through)
-    dropFilter(statements, epochId, through)
     return
   }
   const page = unpackSummaryPage(texts, through)
@@ -53,5 +51,4 @@ function prunePage(statements: Statements, epochId: number, row: RowOf<typeof pa
       return text === null ? [] : [[id, text]]
     })
   statements.run(`UPDATE summary_page SET texts = ? WHERE ${here}`).run(packSummaries(kept), epochId, through)
-  putFilter(statements, epochId, through, remaining, new Map(kept))
 }

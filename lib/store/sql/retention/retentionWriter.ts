@@ -28,7 +28,7 @@ export function createRetentionWriter(
     },
     async takeCensus(cluster, ownership, pause, signal, withSums = true) {
       const own = { ...parts, write: parts.writeWithoutReserve }
-      await takeCensus(own, cluster, ownership, { pause, signal }, withSums)
+      await takeCensus(own, cluster, ownership, { pause, signal })
       if (withSums) await sumPeriods(own, cluster, ownership, { pause, signal })
       await storeUsedSpace(own, signal)
     },

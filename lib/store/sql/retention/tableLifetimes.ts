@@ -4,15 +4,7 @@ import type { SpaceUse } from '@/lib/contract'
 export const tableLifetimes: Readonly<Record<SpaceUse, Readonly<Record<string, readonly string[]>>>> = {
   changes: {
     'The retention period of its class': ['change'],
-    'As long as its changes': [
-      'marked_change',
-      'change_count',
-      'late_change',
-      'removed',
-      'summary_fresh',
-      'summary_page',
-      'summary_filter',
-    ],
+    'As long as its changes': ['change_block', 'late_change', 'removed', 'summary_fresh', 'summary_page'],
     'As long as its changes, or the Degraded states of its workload': ['key', 'key_before'],
     'Forever, with at most one row per second that was not observed': ['unobserved'],
     'Until the cleanup after its last change has expired': ['value'],
@@ -26,7 +18,7 @@ export const tableLifetimes: Readonly<Record<SpaceUse, Readonly<Record<string, r
   },
   counts: {
     '400 days, and ten-second counts as long as routine changes': ['activity'],
-    '400 days. A period whose changes are pruned is summed again': ['period_sum'],
+    '400 days': ['period_sum'],
   },
   workloads: {
     'As long as the changes of its object, or its Degraded states': ['workload'],
@@ -71,7 +63,6 @@ export const tableLifetimes: Readonly<Record<SpaceUse, Readonly<Record<string, r
     'Until it is replaced': [
       'api_resource',
       'auth_state',
-      'census',
       'horizon',
       'lease',
       'pulse',

@@ -1,6 +1,7 @@
 import { peopleFilter } from '@/lib/contract/history/heartbeats'
 import { codeOf, significanceCodes } from '../../codes'
 import { allAuthorWords, namesInWord, unnamedPerson } from '../audit/authorWords'
+import { forgetBlocksAround } from '../changes/blocks/forgetBlocks'
 import { bitsOf } from '../changes/markColumns'
 import { int, int64, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -60,12 +61,12 @@ export function anonymizePeople(
   const people = allAuthorWords(statements).filter(({ id, text }) => isPerson({ wordId: id, word: text }))
   if (people.length === 0) return null
   const unnamedId = wordIdOf(unnamedPerson)
-  statements
-    .run(`UPDATE audit_match SET who_id = ?, alternatives = NULL
-      WHERE epoch_id IN (SELECT id FROM epoch WHERE cluster_id = ?) AND who_id ${statements.dialect.inIntegers}
-        AND (SELECT last_ms FROM audit_page AS p WHERE p.id = page_id) < ?
-        AND EXISTS (SELECT 1 FROM change AS c
-          WHERE c.epoch_id = audit_match.epoch_id AND c.revision = audit_match.revision AND c.significance = ${STATUS})`)
-    .run(unnamedId, clusterId, JSON.stringify(people.flatMap(({ id }) => (id === unnamedId ? [] : id))), beforeMs)
+  const expired = `epoch_id IN (SELECT id FROM epoch WHERE cluster_id = ?) AND who_id ${statements.dialect.inIntegers}
+    AND (SELECT last_ms FROM audit_page AS p WHERE p.id = page_id) < ?
+    AND EXISTS (SELECT 1 FROM change AS c
+      WHERE c.epoch_id = audit_match.epoch_id AND c.revision = audit_match.revision AND c.significance = ${STATUS})`
+  const values = [clusterId, JSON.stringify(people.flatMap(({ id }) => (id === unnamedId ? [] : id))), beforeMs]
+  forgetBlocksAround(statements, `audit_match WHERE ${expired}`, ...values)
+  statements.run(`UPDATE audit_match SET who_id = ?, alternatives = NULL WHERE ${expired}`).run(unnamedId, ...values)
   return unnamedId
 }

@@ -1,9 +1,7 @@
-import { codeOf, significanceCodes } from '../../codes'
 import type { ChangeInput } from '../../store'
 import { packSummaries } from '../../summary/page'
 import { int, int64, type RowOf, text } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
-import { type FilteredChange, filteredColumns, putFilter } from './summaryFilters'
 
 export type SummaryWriter = ReturnType<typeof createSummaryWriter>
 
@@ -17,13 +15,11 @@ const maxRemembered = maxPagesPerTransaction * maxChangesPerPage
 
 const freshRows: Insert = { table: 'summary_fresh', columns: ['epoch_id', 'id', 'text'] }
 
-const unsealedColumns = { revision: int64, ...filteredColumns }
+const unsealedColumns = { revision: int64, summaryId: int.orNull }
 type Unsealed = RowOf<typeof unsealedColumns>
 
 interface EpochSummaries {
   readonly ids: Map<string, number>
-  /** Cached so that packing summaries into a page does not have to read the keys again. */
-  readonly keys: Map<number, string>
   /** Set if one transaction has enough changes to fill a page. Their summaries then skip `summary_fresh`. */
   buffered: Unsealed[] | null
   nextId: number
@@ -41,9 +37,7 @@ export function createSummaryWriter(statements: Statements) {
   const epochs = new Map<number, EpochSummaries>()
   statements.db.onRollback(() => epochs.clear())
   const insertFresh = statements.inserter(freshRows)
-  const insertPage = statements.run(
-    'INSERT INTO summary_page (epoch_id, through_revision, late, texts) VALUES (?, ?, 0, ?)',
-  )
+  const insertPage = statements.run('INSERT INTO summary_page (epoch_id, through_revision, texts) VALUES (?, ?, ?)')
 
   const unsealed = statements.select(unsealedColumns).from(`change WHERE epoch_id = ? AND revision > ? AND revision <= ?
      ORDER BY revision, ordinal LIMIT ${maxChangesPerPage}`)
@@ -60,7 +54,7 @@ export function createSummaryWriter(statements: Statements) {
       .get(epochId, sealed, changesPerSummaryPage)
     const lastId = Math.max(0, last ?? 0)
     const ids = new Map<string, number>()
-    return { ids, keys: new Map(), buffered: null, nextId: lastId + 1, cursor, sealed, unsealed: count ?? 0 }
+    return { ids, buffered: null, nextId: lastId + 1, cursor, sealed, unsealed: count ?? 0 }
   }
 
   function stateOf(epochId: number): EpochSummaries {
@@ -71,8 +65,8 @@ export function createSummaryWriter(statements: Statements) {
 
   function idOf(epochId: number, revision: bigint, text: string | null): number | null {
     const epoch = stateOf(epochId)
-    if (revision <= epoch.sealed) return lateIdOf(epochId, revision, text)
     if (text === null) return null
+    if (revision <= epoch.sealed) return lateIdOf(epochId, text)
     const known = epoch.ids.get(text)
     if (known !== undefined) return known
     const id = epoch.nextId++
@@ -81,14 +75,7 @@ export function createSummaryWriter(statements: Statements) {
     return id
   }
 
-  function lateIdOf(epochId: number, revision: bigint, text: string | null): number | null {
-    statements
-      .run(
-        `UPDATE summary_page SET late = 1 WHERE epoch_id = ? AND through_revision =
-           (SELECT min(through_revision) FROM summary_page WHERE epoch_id = ? AND through_revision >= ?)`,
-      )
-      .run(epochId, epochId, revision)
-    if (text === null) return null
+  function lateIdOf(epochId: number, text: string): number {
     const first = statements.select(int.orNull('min(id)')).from('summary_fresh WHERE epoch_id = ?').get(epochId)
     const id = Math.min(0, first ?? 0) - 1
     insertFresh([epochId, id, text])
@@ -102,9 +89,7 @@ export function createSummaryWriter(statements: Statements) {
     const isRest = rows.length < maxChangesPerPage
     const page = isRest ? rows : wholeRevisions(epochId, rows)
     const revision = isRest ? through : (page.at(-1)?.revision ?? through)
-    const texts = textsOf(epochId, page)
-    insertPage.run(epochId, revision, packSummaries(texts))
-    putFilter(statements, epochId, revision, page, new Map(texts), epoch.keys)
+    insertPage.run(epochId, revision, packSummaries(textsOf(epochId, page)))
     epoch.sealed = revision
     epoch.buffered?.splice(0, page.length)
     return !isRest
@@ -118,7 +103,7 @@ export function createSummaryWriter(statements: Statements) {
     return stateOf(epochId).buffered?.filter(({ revision }) => revision === cut) ?? oneRevision.all(epochId, cut)
   }
 
-  function textsOf(epochId: number, changes: readonly FilteredChange[]): [id: number, text: string][] {
+  function textsOf(epochId: number, changes: readonly Unsealed[]): [id: number, text: string][] {
     const ids = new Set<number>()
     for (const { summaryId } of changes) if (summaryId !== null) ids.add(summaryId)
     const epoch = stateOf(epochId)
@@ -143,18 +128,13 @@ export function createSummaryWriter(statements: Statements) {
       const epoch = stateOf(epochId)
       epoch.buffered = appended >= changesPerSummaryPage && epoch.sealed === cursor ? [] : null
     },
-    /**
-     * Stores the change's summary and returns its ID. `key` is the output of `byteText`.
-     * If a sealed page already covers the revision, that page is marked `late`, which tells searches it is incomplete.
-     */
-    add(epochId: number, { revision, summary, significance }: ChangeInput, keyId: number, key: string): number | null {
-      const { ids, keys, buffered } = stateOf(epochId)
+    /** Stores the change's summary and returns its ID. That is negative if a sealed page already covers the revision. */
+    add(epochId: number, { revision, summary }: ChangeInput): number | null {
+      const { ids, buffered } = stateOf(epochId)
       // Bounds the cache during a resync, which seals nothing until it ends. An evicted summary is just stored twice.
       if (buffered === null && ids.size >= maxRemembered) ids.clear()
       const id = idOf(epochId, revision, summary)
-      if (keys.size >= maxRemembered) keys.clear()
-      keys.set(keyId, key)
-      buffered?.push({ revision, keyId, summaryId: id, significance: codeOf(significanceCodes, significance) })
+      buffered?.push({ revision, summaryId: id })
       return id
     },
     /** Counts changes that were appended up to `through`, and seals pages once there are enough. */
@@ -169,7 +149,6 @@ export function createSummaryWriter(statements: Statements) {
       if (more) return
       statements.run('DELETE FROM summary_fresh WHERE epoch_id = ? AND id > 0').run(epochId)
       epoch.ids.clear()
-      epoch.keys.clear()
       epoch.buffered = null
       epoch.nextId = 1
       epoch.unsealed = 0

@@ -13,7 +13,7 @@ import { maskedReader } from '@/lib/redaction/maskedReader'
 import { prepareNotifier } from '@/lib/runtime/prepareNotifier'
 import { type SimulatedEtcd, startSimulatedEtcd, textOfKey } from '@/lib/simulation'
 import type { StoreReader, StoreWriter } from '@/lib/store'
-import { openAlertStore, openIncidentStore, openNotifyStore, openReader, openWriter } from '@/lib/store'
+import { openAlertStore, openBlockStore, openIncidentStore, openNotifyStore, openReader, openWriter } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { liveKeysAt, type RecordedEvent, readRecordedHistory } from '../../../support/history/recordedHistory'
 import { memberNames } from '../runWorld'
@@ -118,6 +118,7 @@ export async function startProduct(settings: Settings, plant: Plant = (writer) =
     alerts: await openAlertStore(options),
     outbox: await openNotifyStore(options),
     incidents: await openIncidentStore(options),
+    blocks: await openBlockStore(options),
   }
   const writer = plant(stores.writer, stores.ofCollector)
   const collector = startCollector({
@@ -141,7 +142,8 @@ export async function startProduct(settings: Settings, plant: Plant = (writer) =
     settings: () => configured,
     openView: (cluster) => openClusterView(reader, cluster),
     runAsCoordinator: prepareNotifier({ ...shared, settings, writer: stores.outbox }).run,
-    runWithLeases: (share) => runRecorders({ ...share, ...shared, store: stores.incidents }),
+    runWithLeases: (share) =>
+      runRecorders({ ...share, ...shared, store: stores.incidents, index: { ...stores, reader: stores.ofAlerts } }),
   })
   return {
     reader,

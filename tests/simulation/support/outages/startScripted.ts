@@ -18,7 +18,7 @@ import { systemClock as clock } from '@/lib/core/clock'
 import { every } from '@/lib/core/time/scheduler'
 import { runRecorders } from '@/lib/history/analysis/runRecorders'
 import { prepareNotifier } from '@/lib/runtime/prepareNotifier'
-import { openAlertStore, openIncidentStore, openNotifyStore, openReader, openWriter } from '@/lib/store'
+import { openAlertStore, openBlockStore, openIncidentStore, openNotifyStore, openReader, openWriter } from '@/lib/store'
 import type { ScriptedMembers } from './scriptedMembers'
 
 /** Runs the member watch, incidents, rules and notifier on scripted members. No keys are recorded. */
@@ -37,6 +37,7 @@ export async function startScripted(settings: Settings, scripted: ScriptedMember
     alerts: await openAlertStore(options),
     outbox: await openNotifyStore(options),
     incidents: await openIncidentStore(options),
+    blocks: await openBlockStore(options),
   }
   const { reader } = stores
   const abort = new AbortController()
@@ -56,7 +57,7 @@ export async function startScripted(settings: Settings, scripted: ScriptedMember
     settings: () => configured,
     openView: (one) => openClusterView(reader, one),
     runAsCoordinator: prepareNotifier({ ...shared, settings, writer: stores.outbox }).run,
-    runWithLeases: (share) => runRecorders({ ...share, ...shared, store: stores.incidents }),
+    runWithLeases: (share) => runRecorders({ ...share, ...shared, store: stores.incidents, index: stores }),
   })
   return {
     async stop() {

@@ -15,6 +15,7 @@ import { plantedAlerts, plantedChannels, textsOfMessage } from '@/tests/support/
 import { asSent, quoting } from '@/tests/support/alerts/sentTexts'
 import { noChannels, openToAll } from '@/tests/support/fakes/fakeOperator'
 import { openTables } from '@/tests/support/history/databaseTables'
+import { indexEverything, indexedWords } from '@/tests/support/history/indexHistory'
 import { farFutureMs, prune } from '@/tests/support/history/prunedHistory'
 import { callRoute } from '../../api/routes'
 
@@ -36,6 +37,7 @@ function placesByColumn({ databaseUrl, placesIn }) {
     }
   }
   tables.close()
+  for (const place of placesIn(indexedWords(databaseUrl)).filter(isRedactable)) found['change_block.words'] = place
   return found
 }
 
@@ -76,6 +78,9 @@ it('keeps each value only in the history, so that a rule and a purge leave it no
 }, async () => {
   const planted = await plantedAlerts()
   const { reader, databaseUrl, placesIn } = planted
+  // In small blocks, the purge has to find those of the next edits.
+  await indexEverything(planted, 4n)
+  expect(placesIn(indexedWords(databaseUrl)).length).toBeGreaterThan(25)
   const fired = new Set((await reader.alerts({}, all)).map(({ rule }) => rule))
   expect(builtInRules.map(({ name }) => name).filter((name) => !fired.has(name))).toEqual([])
   const ofHistory = [tableLifetimes.changes, tableLifetimes.workloads].flatMap(Object.values).flat()
@@ -101,6 +106,8 @@ it('keeps each value only in the history, so that a rule and a purge leave it no
   // A new reader has no cached result, as after a restart without the rule.
   const unmasked = maskedReader(reader, [{ name: 'prod', kubernetesPrefixes: [] }], fingerprintKey)
   expect.soft(placesByColumn(planted), 'columns after the purge').toEqual({})
+  await indexEverything(planted)
+  expect.soft(placesByColumn(planted), 'columns after a new index').toEqual({})
   expect.soft(await placesByRoute(unmasked, planted), 'routes after the purge').toEqual({})
   expect.soft(placesIn(await messagesOf(unmasked, planted)).filter(isRedactable), 'later messages').toEqual([])
 })

@@ -9,6 +9,7 @@ import { openAuditStore } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { configMapRequest } from '../../../support/history/auditEvents'
 import { openTables } from '../../../support/history/databaseTables'
+import { buildBlocks } from '../../../support/history/indexHistory'
 import { readAuditRequests, readAuditRevisions, readAuditTruth } from '../../../support/history/recordedAudit'
 import { change, testDatabase } from '../testDatabase'
 
@@ -229,16 +230,28 @@ describe('the marks of deleted keys', () => {
   })
 })
 
-describe('the counts by which filters skip changes', () => {
+describe('the blocks by which filters find changes', () => {
+  const ofOther = (column: string) =>
+    `UPDATE change_block SET ${column} = (SELECT ${column} FROM change_block WHERE through = 2) WHERE through = 5`
   it.each([
-    'DELETE FROM change_count WHERE first_revision = 5',
-    'UPDATE change_count SET op = 1 WHERE first_revision = 5',
-    'UPDATE change_count SET first_revision = 6, last_revision = 6 WHERE first_revision = 5',
-    'UPDATE change_count SET through = 4 WHERE first_revision = 5',
+    ...['kinds', 'kind_of_row', 'key_ids', 'key_of_row', 'offsets', 'ordinals', 'times', 'sizes'].map(ofOther),
+    'UPDATE change_block SET offsets = zeroblob(9)',
+    'UPDATE change_block SET through = 4 WHERE through = 5',
+    'UPDATE change_block SET after_revision = 3 WHERE through = 5',
+    'UPDATE change_block SET last_ms = first_ms WHERE through = 5',
+    'UPDATE change_block SET changes = 0 WHERE through = 5',
   ])('finds %s', async (sql) => {
-    const { tables, verified } = await smallHistory()
-    expect((await verified()).firstBad).toBeNull()
-    tables.exec(sql)
-    expect((await verified()).firstBad?.reason).toContain('change_count')
+    const history = await smallHistory()
+    buildBlocks(history, 3n)
+    expect((await history.verified()).firstBad).toBeNull()
+    expect(history.tables.run(sql)).toBeGreaterThan(0)
+    expect((await history.verified()).firstBad?.reason).toContain('change_block')
+  })
+
+  it('pass if one is missing', async () => {
+    const history = await smallHistory()
+    buildBlocks(history, 3n)
+    expect(history.tables.run('DELETE FROM change_block WHERE through = 5')).toBe(1)
+    expect((await history.verified()).firstBad).toBeNull()
   })
 })

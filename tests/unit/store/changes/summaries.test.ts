@@ -2,10 +2,10 @@
 
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { ChangeFilter, ChangeInput } from '@/lib/store'
-import { needleOf, packSummaries, unpackSummaries } from '@/lib/store/summary/page'
-import { filterBits, packFilter } from '@/lib/store/summary/textFilter'
+import { packSummaries, unpackSummaries } from '@/lib/store/summary/page'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { openTables } from '../../../support/history/databaseTables'
+import { buildBlocks } from '../../../support/history/indexHistory'
 import { bytes, change, noEnd, type TestDatabase, testDatabase } from '../testDatabase'
 
 const seed = 20
@@ -25,17 +25,6 @@ describe('summary pages', () => {
   })
 
   it.each([
-    ['replicas', [1]],
-    ['IMAGE', [7]],
-    ['→ 5', [1]],
-    ['xxx', [301]],
-    ['o', [7, 300]],
-    ['absent', []],
-  ])('finds each text that contains "%s" once', (text, ids) => {
-    expect(page.find(text.toLowerCase())).toEqual(ids)
-  })
-
-  it.each([
     ['not deflated', bytes('nonsense')],
     ['truncated', packSummaries(texts).subarray(0, 40)],
   ])('rejects a page that is %s', (_, corrupt) => {
@@ -44,34 +33,6 @@ describe('summary pages', () => {
 
   it('supports an empty page', () => {
     expect(unpackSummaries(packSummaries([])).textOf(1)).toBeNull()
-  })
-})
-
-describe('page filters', () => {
-  const name = (at: number) => `web-${(at * 7_919).toString(36)}-${(at * 104_729).toString(36)}`
-  const texts = Array.from({ length: 800 }, (_, at) => `Created pod ${name(at)} ÄÖ → ${at}`)
-  const mayContain = (bits: Uint8Array, needle: string) =>
-    filterBits(needle).every(({ byte, among }) => among.includes(bits[byte % bits.length] ?? 0))
-  const filter = packFilter(texts.map(bytes))
-
-  it('reports a possible match for every substring of every text, ignoring case', () => {
-    const random = seededRandom(seed)
-    for (const text of texts) {
-      const from = Math.floor(random() * text.length)
-      const part = text.slice(from, from + 1 + Math.floor(random() * 12))
-      expect(mayContain(filter, needleOf(part.toUpperCase()))).toBe(mayContain(filter, needleOf(part)))
-      expect(mayContain(filter, needleOf(part)), part).toBe(true)
-    }
-  })
-
-  it('rules out nearly all absent texts, at less than a quarter of the size of the texts', () => {
-    const absent = Array.from({ length: 1_000 }, (_, at) => name(at + 5_000).slice(4))
-    expect(absent.filter((text) => mayContain(filter, needleOf(text))).length).toBeLessThan(50)
-    expect(filter.byteLength).toBeLessThan(texts.join('').length / 4)
-  })
-
-  it('rules out every search longer than one character if the page is empty', () => {
-    expect(['a', 'ab', 'abc'].map((text) => mayContain(packFilter([]), text))).toEqual([true, false, false])
   })
 })
 
@@ -151,7 +112,8 @@ describe(`stored summaries (seed ${seed})`, () => {
     expect(all.map((one) => [position(one), one.summary])).toEqual(changes.map((one) => [position(one), one.summary]))
 
     const texts = ['web', 'shop', 'api', 'of 12', 'üNDER', '→', 'absent', '-41', 'quota ready', 'registry', 'éé']
-    for (const text of texts) {
+    for (const [at, text] of [...texts, ...texts].entries()) {
+      if (at === texts.length) buildBlocks(record, 700n)
       const last = changes.at(-1)?.revision ?? 0n
       const some = BigInt(Math.floor(random() * Number(last)))
       const filters: ChangeFilter[] = [

@@ -107,7 +107,7 @@ it('upgrades the rest of a database that has a corrupt page, and leaves that to 
   const [first] = tables.column('SELECT through_revision FROM summary_page ORDER BY 1')
   tables.run("UPDATE summary_page SET texts = x'00ff' WHERE through_revision = ?", first)
   await upgradeDatabase({ databaseUrl, clock: systemClock })
-  expect(tables.cell('SELECT count(*) FROM marked_change WHERE revision > ?', first)).toBeGreaterThan(0)
+  expect(tables.cell('SELECT count(*) FROM change WHERE marks <> 0 AND revision > ?', first)).toBeGreaterThan(0)
   const reader = await openReader({ databaseUrl, waitMs: 0 })
   onTestFinished(() => reader.close())
   expect((await reader.verify((await reader.clusters())[0])).firstBad).not.toBeNull()

@@ -7,6 +7,7 @@ import { dayMs, hourMs, minuteMs } from '@/lib/core/time/lengths'
 import { type ChangeInput, openPurger } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { openTables } from '../../../support/history/databaseTables'
+import { buildBlocks } from '../../../support/history/indexHistory'
 import { prune } from '../../../support/history/prunedHistory'
 import { bytes, change, testDatabase, text } from '../testDatabase'
 
@@ -119,20 +120,21 @@ async function expectExactCounts(history: Summed, countedFromMs = 0) {
   const someRange = () => [day(random() * 3), day(7 + random() * 6)].map((ms) => Math.floor(ms / coarseMs) * coarseMs)
   for (const [fromMs, toMs] of [[day(-1), day(20)], someRange()]) {
     for (const by of ['key', 'resource', 'namespace', 'manager', 'op', 'significance'] as const) {
-      for (const keptOnly of by === 'resource' || by === 'namespace' ? [false, true] : [false]) {
-        const expected = [...groups(keptOnly || by === 'key' ? kept : totals, by, fromMs, toMs)].map(
-          ([label, items]) => ({
-            label,
-            changes: items.length,
-            bytes: bytesOf(items),
-            meaningless: items.filter(({ significance }) => ['heartbeat', 'none'].includes(significance)).length,
-          }),
-        )
-        const top = (limit: number) => reader.topWriters(cluster, { by, fromMs, toMs, limit, keptOnly })
-        expect((await top(10_000)).sort(byLabel)).toEqual(expected.sort(byLabel))
-        if (by !== 'key') continue
-        const largest = expected.map((item) => item.bytes).sort((a, b) => b - a)
-        expect((await top(3)).map((item) => item.bytes)).toEqual(largest.slice(0, 3))
+      const expected = [...groups(by === 'key' ? kept : totals, by, fromMs, toMs)].map(([label, items]) => ({
+        label,
+        changes: items.length,
+        bytes: bytesOf(items),
+        meaningless: items.filter(({ significance }) => ['heartbeat', 'none'].includes(significance)).length,
+      }))
+      const top = (limit: number) => reader.topWriters(cluster, { by, fromMs, toMs, limit })
+      expect((await top(10_000)).sort(byLabel)).toEqual(expected.sort(byLabel))
+      const largest = expected.map((item) => item.bytes).sort((a, b) => b - a)
+      expect((await top(3)).map((item) => item.bytes)).toEqual(largest.slice(0, 3))
+      if (by === 'resource' || by === 'namespace') {
+        const counts = await reader.countChanges(cluster, { fromMs, toMs: toMs - 1, origin: 'watch' }, { by: [by] })
+        const labels = counts.flatMap((count) => Array(count.changes).fill(count[by] ?? ''))
+        const keptLabels = [...groups(kept, by, fromMs, toMs)].flatMap(([label, items]) => items.map(() => label))
+        expect(labels.sort()).toEqual(keptLabels.sort())
       }
 
       const stepMs = pick([0.5, 1, 5, 12, 24, 48]) * hourMs
@@ -168,6 +170,7 @@ it('counts exactly before, while and after periods are summed, whatever happens 
     await expectExactCounts(history, countedFromMs)
     const head = await reader.chainHead(cluster)
     await sum()
+    buildBlocks(history, 150n)
     expect(await reader.chainHead(cluster)).toEqual(head)
     await expectExactCounts(history, countedFromMs)
   }
@@ -234,15 +237,14 @@ it('stores no sum that a new epoch has outdated while it was counted', async () 
   await expectExactCounts(history)
 })
 
-it('reads the sums instead of the changes, and sums again only what retention has changed', async () => {
+it('reads sums and blocks instead of the changes, also after retention', async () => {
   const history = await summed(3)
   const { reader, cluster, tables, sum, periods } = history
   await history.writeBetween(day(0), day(6.5))
   await sum()
   await prune(history, { status: day(0.9) })
-  expect(periods(dayMs)).toBe(5)
-  await sum()
   expect(periods(dayMs)).toBe(6)
+  buildBlocks(history)
 
   const range = { fromMs: day(0) + hourMs, toMs: day(6) + hourMs }
   const answers = () =>
@@ -251,7 +253,6 @@ it('reads the sums instead of the changes, and sums again only what retention ha
         reader.activity(cluster, { ...range, by, metric: 'bytes', stepMs: hourMs, top: 5 }),
       ),
       ...['key', 'op'].map((by) => reader.topWriters(cluster, { ...range, by, limit: 5 })),
-      reader.topWriters(cluster, { ...range, by: 'resource', limit: 5, keptOnly: true }),
     ])
   const before = await answers()
   tables.run('UPDATE change SET value_bytes = 0')
@@ -292,7 +293,7 @@ it('sums a long history in several runs, so that the first does not delay prunin
   expect(history.periods(dayMs)).toBe(120)
 })
 
-it('keeps the sums of the days after the last change of a key that gets another resource', async () => {
+it('keeps the sums if a key gets another resource', async () => {
   const history = await summed()
   const key = bytes('/reclassified')
   await history.append([history.next(day(0), { key, resource: 'pods', namespace: null })])
@@ -300,6 +301,6 @@ it('keeps the sums of the days after the last change of a key that gets another 
   await history.append([history.next(day(8))])
   await history.sum()
   await history.append([history.next(day(8) + 1, { key, resource: 'events' })])
-  expect(history.periods(dayMs)).toBe(7)
+  expect(history.periods(dayMs)).toBe(8)
   await expectExactCounts(history)
 })

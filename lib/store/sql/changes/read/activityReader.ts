@@ -8,11 +8,12 @@ import type { ReadParts } from '../changeColumns'
 import { addTallies, type Tally } from '../sums/periodSums'
 import { NO_LABEL } from '../write/activityWriter'
 import { createKeySegments } from './keySegments'
+import { type KeyLabels, keyTallies } from './keyTallies'
 import { spreadTallies } from './spreadTallies'
-import { createTallyReader, labelSql, singleBucketMs } from './tallyReader'
+import { createTallyReader, singleBucketMs } from './tallyReader'
 
 /**
- * Counts the writes of exactly the given range, from precomputed sums where they fit, and otherwise from the changes.
+ * Counts the writes of exactly the given range, from precomputed sums where they fit, and otherwise from the changes or their blocks.
  * Rows from a resync are not counted, because they record missed state and not a write at that time.
  */
 export type ActivityReader = Pick<StoreReader, 'activity' | 'topWriters'>
@@ -22,22 +23,19 @@ const maxKeptRows = 100_000
 type Series = Awaited<ReturnType<StoreReader['activity']>>['series'][number]
 
 export function createActivityReader({ statements, epochs, labels }: ReadParts): ActivityReader {
-  const { dialect } = statements
-  const read = createTallyReader({ statements, epochs })
+  const written = createTallyReader({ statements, epochs })
 
-  /** `label` may merge the keys that the caller does not need. */
+  /** `ofKeys` may merge the keys that the caller does not need. */
   function counter(cluster: ClusterRef, query: CountQuery) {
-    const { by, keptOnly, prefix = new Uint8Array() } = query
-    const { segments, grouped } = createKeySegments(statements, prefix)
-    const count = (part: TimeSpan, bucketMs: number, label?: string) =>
-      by === 'prefix'
-        ? grouped(read.kept(cluster, 'key', part, bucketMs))
-        : by === 'key' || keptOnly
-          ? read.kept(cluster, by, part, bucketMs, label)
-          : read.written(cluster, by, part, bucketMs)
+    const { by, prefix = new Uint8Array() } = query
+    const { segments, labelsOf: ofSegments } = createKeySegments(statements, prefix)
+    const count = (part: TimeSpan, bucketMs: number, ofKeys: KeyLabels) =>
+      by === 'prefix' || by === 'key'
+        ? keyTallies({ statements, epochs, labels }, cluster, part, bucketMs, by === 'key' ? ofKeys : ofSegments)
+        : written(cluster, by, part, bucketMs)
     return {
-      tallies: (bucketMs: number, label?: string) =>
-        spreadTallies((part, widthMs) => count(part, widthMs, label), query, bucketMs),
+      tallies: (bucketMs: number, ofKeys: KeyLabels = (ids) => ids) =>
+        spreadTallies((part, widthMs) => count(part, widthMs, ofKeys), query, bucketMs),
       namesOf: (ids: readonly number[]) =>
         by === 'prefix' ? ids.map((id) => keyText(segments[id] ?? Buffer.alloc(0))) : labelsOf(by, ids),
     }
@@ -79,11 +77,8 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       const points = new Map(ranked.map(([label]) => [label, new Map<number, number>()]))
       // Buckets are numbered, because a Map finds a small integer much faster than a time.
       const other = new Map<number, number>()
-      const label =
-        by === 'key'
-          ? `CASE WHEN ${labelSql.key} ${dialect.inLiterals([...points.keys()])} THEN ${labelSql.key} ELSE ${OTHER_LABEL} END`
-          : undefined
-      for await (const rows of kept ?? tallies(stepMs, label)) {
+      const ofKeys: KeyLabels = (ids) => Array.from(ids, (id) => (points.has(id) ? id : OTHER_LABEL))
+      for await (const rows of kept ?? tallies(stepMs, ofKeys)) {
         for (const row of rows) addTo(points.get(row.label) ?? other, (row.startMs - firstMs) / stepMs, row[metric])
       }
       const sorted = (buckets: Map<number, number>) =>

@@ -2,7 +2,7 @@ import type { ChangeFilter, CommitMark } from '../../../store'
 import type { EpochBounds } from '../../clusters/epochReader'
 import { int, int64, optional, text } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
-import type { SqlCondition } from './changeFilters'
+import type { SqlCondition } from '../blocks/buildBlock'
 
 /** Translates the order of commits to revisions. The two orders differ only by the rows of `late_change`. */
 

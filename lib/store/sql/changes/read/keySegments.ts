@@ -1,39 +1,35 @@
-import { byteText } from '../../../../core/text/byteText'
-import { blob, int } from '../../engine/columns'
+import { blob, text } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
-import type { Tallies } from './tallyReader'
+import { idsPerRange } from './keyFilter'
+import type { KeyLabels } from './keyTallies'
 
-const slash = 0x2f
-
-/** Groups the counts of keys by their next segment below a prefix. A label is an index into `segments`. */
+/** Labels the keys below a prefix by their next segment. A label is an index into `segments`. */
 export function createKeySegments(statements: Statements, prefix: Uint8Array) {
-  const select = statements.select({ id: int, key: blob }).from(`key WHERE id ${statements.dialect.inIntegers}`)
+  // The slash at the start of a key ends no segment.
+  const skipped = Math.max(1, prefix.length)
+  const select = statements
+    .select({ segment: blob, ids: text("string_agg(CAST(id AS TEXT), ',')") })
+    .from(`(SELECT id, CASE WHEN slash = 0 THEN key ELSE substr(key, 1, ${skipped} + slash) END AS segment
+      FROM (SELECT id, key, instr(substr(key, ${skipped + 1}), ?) AS slash FROM key
+        WHERE id >= ? AND id < ? AND substr(key, 1, ${prefix.length}) = ?) AS below) AS found GROUP BY segment`)
   const segments: Buffer[] = []
   const labelsOfSegments = new Map<string, number>()
-  /** Null for a key outside the prefix. */
-  const labels = new Map<number, number | null>()
+  const ranges = new Map<number, Int32Array>()
 
-  function labelOf(key: Buffer): number | null {
-    if (!key.subarray(0, prefix.length).equals(prefix)) return null
-    // The slash at the start of a key ends no segment.
-    const end = key.indexOf(slash, Math.max(1, prefix.length)) + 1
-    const segment = end === 0 ? key : key.subarray(0, end)
-    const label = labelsOfSegments.get(byteText(segment)) ?? segments.push(segment) - 1
-    labelsOfSegments.set(byteText(segment), label)
-    return label
-  }
-
-  async function* grouped(byKey: Tallies): Tallies {
-    for await (const rows of byKey) {
-      const unknown = new Set(rows.flatMap(({ label }) => (labels.has(label) ? [] : [label])))
-      if (unknown.size > 0)
-        for (const { id, key } of select.all(JSON.stringify([...unknown]))) labels.set(id, labelOf(key))
-      yield rows.flatMap((row) => {
-        const label = labels.get(row.label) ?? null
-        return label === null ? [] : [{ ...row, label }]
-      })
+  function labelsOfRange(range: number): Int32Array {
+    const first = range * idsPerRange
+    const labels = new Int32Array(idsPerRange).fill(-1)
+    for (const { segment, ids } of select.all(Buffer.from('/'), first, first + idsPerRange, prefix)) {
+      const label = labelsOfSegments.getOrInsertComputed(segment.toString('latin1'), () => segments.push(segment) - 1)
+      for (const id of JSON.parse(`[${ids}]`)) labels[id - first] = label
     }
+    return labels
   }
 
-  return { segments, grouped }
+  const labelsOf: KeyLabels = (keyIds) =>
+    Array.from(keyIds, (id) => {
+      const label = ranges.getOrInsertComputed(Math.floor(id / idsPerRange), labelsOfRange)[id % idsPerRange] ?? -1
+      return label < 0 ? null : label
+    })
+  return { segments, labelsOf }
 }

@@ -1,32 +1,33 @@
 import { minBigInt } from '@/lib/core/int64'
 import type { TimeSpan } from '../../../../core/time/timeSpan'
-import { codeOf, dimensionCodes, FIRST_INSIGNIFICANT, ORIGIN_WATCH, sumCodes } from '../../../codes'
+import { codeOf, dimensionCodes, FIRST_INSIGNIFICANT, ORIGIN_WATCH } from '../../../codes'
 import type { ActivityBy, ClusterRef } from '../../../store'
 import { blob, int, optional } from '../../engine/columns'
 import { nextTurn } from '../../engine/readTurns'
 import type { ReadParts } from '../changeColumns'
-import { decodeCounts, periodWidthsMs, type SumDimension, type Tally } from '../sums/periodSums'
+import { decodeCounts, periodWidthsMs, type Tally } from '../sums/periodSums'
 import { activityWidths, coarseWidth, NO_LABEL } from '../write/activityWriter'
 
 /** Reads counts by label and bucket, in batches. A label can have several rows for one bucket. */
 
-/** How many rollup buckets, revisions of changes, or periods one statement reads. A period of keys can be large. */
+/** How many rollup buckets, revisions of changes, or periods one statement reads. */
 const bucketsPerBatch = 500
 const revisionsPerBatch = 5_000n
-const periodsPerBatch = { keys: 24, others: 1_200 }
+const periodsPerBatch = 1_200
 
 export type Tallies = AsyncIterable<Tally[]>
 
 /** A bucket width that is larger than any range. */
 export const singleBucketMs = 10_000_000_000_000
 
-export const labelSql: Readonly<Record<ActivityBy, string>> = {
+type Dimension = Exclude<ActivityBy, 'key'>
+
+const labelSql: Readonly<Record<Dimension, string>> = {
   resource: `coalesce(k.resource_id, ${NO_LABEL})`,
   namespace: `coalesce(k.namespace_id, ${NO_LABEL})`,
   manager: `coalesce(c.manager_id, ${NO_LABEL})`,
   op: 'c.op',
   significance: 'c.significance',
-  key: 'c.key_id',
 }
 
 export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'statements' | 'epochs'>) {
@@ -34,13 +35,13 @@ export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'state
 
   async function* rolledUp(
     cluster: ClusterRef,
-    by: ActivityBy,
+    by: Dimension,
     width: number,
     range: TimeSpan,
     bucketMs: number,
   ): Tallies {
     const widthMs = width * 1000
-    const dimension = codeOf<string>(dimensionCodes, by)
+    const dimension = codeOf(dimensionCodes, by)
     const select = statements
       .select({
         label: int('label_id'),
@@ -73,16 +74,10 @@ export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'state
     return statements.selectExpressions(bounds).get({ id: cluster.id, width, dimension }) ?? null
   }
 
-  async function* counted(
-    cluster: ClusterRef,
-    by: ActivityBy,
-    range: TimeSpan,
-    bucketMs: number,
-    label = labelSql[by],
-  ): Tallies {
+  async function* counted(cluster: ClusterRef, by: Dimension, range: TimeSpan, bucketMs: number): Tallies {
     const select = statements
       .select({
-        label: int(`${label} AS label`),
+        label: int(`${labelSql[by]} AS label`),
         startMs: int(`c.at_ms / ${bucketMs} * ${bucketMs} AS start_ms`),
         changes: int('count(*)'),
         bytes: int('sum(c.value_bytes)'),
@@ -105,7 +100,7 @@ export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'state
   /** Covers the range with the widest stored periods that fit into its buckets. `countRest` counts what they leave. */
   async function* summed(
     cluster: ClusterRef,
-    dimension: SumDimension,
+    dimension: Dimension,
     range: TimeSpan,
     bucketMs: number,
     countRest: (part: TimeSpan) => Tallies,
@@ -115,18 +110,17 @@ export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'state
     if (widthMs === undefined) return yield* countRest(range)
     const between = (fromMs: number, toMs: number) =>
       fromMs < toMs ? summed(cluster, dimension, { fromMs, toMs }, bucketMs, countRest, narrower) : []
-    const limit = dimension === 'kept key' ? periodsPerBatch.keys : periodsPerBatch.others
     const select = statements
       .select({ endMs: int, counts: blob })
       .from(`period_sum WHERE cluster_id = ? AND width_ms = ? AND dimension = ? AND end_ms >= ? AND end_ms <= ?
-        ORDER BY end_ms LIMIT ${limit}`)
+        ORDER BY end_ms LIMIT ${periodsPerBatch}`)
     const lastEndMs = Math.floor(range.toMs / widthMs) * widthMs
     let doneMs = range.fromMs
     while (doneMs + widthMs <= lastEndMs) {
       const periods = select.all(
         cluster.id,
         widthMs,
-        codeOf(sumCodes, dimension),
+        codeOf(dimensionCodes, dimension),
         Math.ceil(doneMs) + widthMs,
         lastEndMs,
       )
@@ -136,7 +130,7 @@ export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'state
         yield decodeCounts(counts, Math.floor(startMs / bucketMs) * bucketMs)
         doneMs = endMs
       }
-      if (periods.length < limit) break
+      if (periods.length < periodsPerBatch) break
       await nextTurn()
     }
     yield* between(doneMs, range.toMs)
@@ -145,7 +139,7 @@ export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'state
   /** Reads the widest totals that fit into the buckets, and finer data at the edges. Totals outlive the changes. */
   async function* written(
     cluster: ClusterRef,
-    by: Exclude<ActivityBy, 'key'>,
+    by: Dimension,
     range: TimeSpan,
     bucketMs: number,
     widths = activityWidths.filter((seconds) => bucketMs === singleBucketMs || bucketMs % (seconds * 1000) === 0),
@@ -169,14 +163,5 @@ export function createTallyReader({ statements, epochs }: Pick<ReadParts, 'state
     yield* finer(whole.toMs, range.toMs)
   }
 
-  return {
-    counted,
-    /** Counts the changes that retention has kept. `label` may merge the labels that the caller does not need. */
-    kept(cluster: ClusterRef, by: ActivityBy, range: TimeSpan, bucketMs: number, label?: string): Tallies {
-      const count = (part: TimeSpan) => counted(cluster, by, part, bucketMs, label)
-      const dimension = sumCodes.find((name) => name === `kept ${by}`)
-      return dimension === undefined ? count(range) : summed(cluster, dimension, range, bucketMs, count)
-    },
-    written,
-  }
+  return written
 }

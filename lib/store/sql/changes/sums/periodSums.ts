@@ -1,7 +1,6 @@
 import { dayMs, hourMs } from '@/lib/core/time/lengths'
-import { sumCodes } from '../../../codes'
+import { dimensionCodes } from '../../../codes'
 import { readVarint, varintsOf } from '../../../value/varint'
-import { int } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 
 /**
@@ -11,8 +10,6 @@ import type { Statements } from '../../engine/statements'
 
 /** Widest first. */
 export const periodWidthsMs = [dayMs, hourMs] as const
-
-export type SumDimension = (typeof sumCodes)[number]
 
 /** The counts of a label in the bucket that begins at `startMs`. */
 export type Tally = Record<'label' | 'startMs' | 'changes' | 'bytes' | 'meaningless', number>
@@ -61,7 +58,7 @@ export function decodeCounts(counts: Uint8Array, startMs: number): Tally[] {
 export const sumBytesSql = '40 + length(counts)'
 
 /** Listing the dimensions lets the primary key find a range of times. */
-export const allDimensionsSql = `dimension IN (${sumCodes.map((_, code) => code)})`
+export const allDimensionsSql = `dimension IN (${[...dimensionCodes.keys()]})`
 
 /** Deletes the sums of every period that has a time from `firstMs` through `lastMs`. */
 export function forgetSums(statements: Statements, clusterId: number, firstMs: number, lastMs = endOfTimeMs): void {
@@ -70,18 +67,6 @@ export function forgetSums(statements: Statements, clusterId: number, firstMs: n
   for (const widthMs of periodWidthsMs) remove.run(clusterId, widthMs, firstMs, lastMs + widthMs)
 }
 const endOfTimeMs = 2 ** 52
-
-/** Kept changes count under the present resource and namespace of their key. Call this when one of those changes. */
-export function forgetSumsOfKey(statements: Statements, clusterId: number, keyId: number): void {
-  const edgeMs = (order: 'ASC' | 'DESC') => `(SELECT at_ms FROM change ${statements.dialect.indexedBy('change_key')}
-    WHERE key_id = @keyId AND epoch_id = e.id ORDER BY revision ${order} LIMIT 1)`
-  const written = statements
-    .select({ firstMs: int.orNull(`min(${edgeMs('ASC')})`), lastMs: int.orNull(`max(${edgeMs('DESC')})`) })
-    .from('epoch AS e WHERE e.cluster_id = @clusterId')
-    .get({ keyId, clusterId })
-  if (written?.firstMs != null && written.lastMs !== null)
-    forgetSums(statements, clusterId, written.firstMs, written.lastMs)
-}
 
 /**
  * No sum ends after the newest epoch's last time, which keeps later changes out of closed periods. Only a new epoch can

@@ -1,13 +1,12 @@
 import { dayMs, hourMs } from '@/lib/core/time/lengths'
-import { codeOf, dimensionCodes, sumCodes } from '../../../codes'
+import { codeOf, dimensionCodes } from '../../../codes'
 import type { ClusterRef, Ownership } from '../../../store'
 import { createEpochReader } from '../../clusters/epochReader'
 import type { OwnershipTable } from '../../clusters/ownership'
 import { blob, int } from '../../engine/columns'
 import type { Insert, Statements } from '../../engine/statements'
 import type { SweepOptions } from '../../retention/sweepValues'
-import { createTallyReader, singleBucketMs } from '../read/tallyReader'
-import { coarseWidth, NO_LABEL } from '../write/activityWriter'
+import { coarseWidth } from '../write/activityWriter'
 import { addTallies, allDimensionsSql, decodeCounts, encodeCounts, type Tally } from './periodSums'
 
 interface Parts {
@@ -18,12 +17,12 @@ interface Parts {
 
 const sumRows: Insert = { table: 'period_sum', columns: ['cluster_id', 'width_ms', 'dimension', 'end_ms', 'counts'] }
 const coarseMs = coarseWidth * 1000
-/** A step is a transaction, or a batch of changes. */
+/** A step is a transaction. */
 const stepsPerPause = 24
 /** A run ends after about this many steps, because other clusters wait for their pruning. The next run continues. */
 const stepsPerRun = 100 * stepsPerPause
 /** A period has a row for every dimension or for none. This one has the smallest rows. */
-const operations = codeOf(sumCodes, 'op')
+const operations = codeOf(dimensionCodes, 'op')
 
 /**
  * Stores the missing sums of closed hours and days, newest first. It skips days without writes, which cost readers
@@ -39,7 +38,6 @@ export async function sumPeriods(
   const newest = epochs.all(cluster.id).at(-1)
   if (newest?.lastMs == null) return
   const closedMs = Math.floor(newest.lastMs / hourMs) * hourMs
-  const { counted } = createTallyReader({ statements, epochs })
   const insert = statements.inserter(sumRows)
   let steps = 0
   const endStep = async () => ++steps % stepsPerPause === 0 && (await pause())
@@ -63,41 +61,19 @@ export async function sumPeriods(
     }, cluster)
   }
 
-  async function sumHour(fromMs: number): Promise<void> {
-    const toMs = fromMs + hourMs
-    const keys = new Map<number, Tally>()
-    for await (const rows of counted(cluster, 'key', { fromMs, toMs }, singleBucketMs)) {
-      addTallies(keys, rows)
-      await endStep()
-      if (signal.aborted) return
-    }
-    store(hourMs, toMs, () => {
+  const sumHour = (fromMs: number) =>
+    store(hourMs, fromMs + hourMs, () => {
       const written = statements
         .select({
           dimension: int,
           tally: { label: int('label_id'), startMs: int('0'), changes: int, bytes: int, meaningless: int },
         })
-        .from(`activity WHERE cluster_id = ? AND width = ? AND dimension IN (${[...dimensionCodes.keys()]})
-          AND bucket >= ? AND bucket < ?`)
-        .all(cluster.id, coarseWidth, fromMs / coarseMs, toMs / coarseMs)
-      // These are read in the transaction, because any commit can change them.
-      const descriptions = statements
-        .select({ id: int, resource: int.orNull('resource_id'), namespace: int.orNull('namespace_id') })
-        .from(`key WHERE id ${statements.dialect.inIntegers}`)
-        .all(JSON.stringify([...keys.keys()]))
-      const keptBy = (field: 'resource' | 'namespace') =>
-        descriptions.flatMap((key) => {
-          const tally = keys.get(key.id)
-          return tally === undefined ? [] : { ...tally, label: key[field] ?? NO_LABEL }
-        })
-      return sumCodes.map((name) => {
-        if (name === 'kept key') return keys.values()
-        if (name === 'kept resource') return keptBy('resource')
-        if (name === 'kept namespace') return keptBy('namespace')
-        return written.flatMap(({ dimension, tally }) => (dimensionCodes[dimension] === name ? tally : []))
-      })
+        .from(`activity WHERE cluster_id = ? AND width = ? AND ${allDimensionsSql} AND bucket >= ? AND bucket < ?`)
+        .all(cluster.id, coarseWidth, fromMs / coarseMs, (fromMs + hourMs) / coarseMs)
+      return dimensionCodes.map((_, code) =>
+        written.flatMap(({ dimension, tally }) => (dimension === code ? tally : [])),
+      )
     })
-  }
 
   const sumDay = (fromMs: number) =>
     store(dayMs, fromMs + dayMs, () => {
@@ -105,8 +81,8 @@ export async function sumPeriods(
         .select({ dimension: int, counts: blob })
         .from(`period_sum WHERE cluster_id = ? AND width_ms = ? AND ${allDimensionsSql} AND end_ms > ? AND end_ms <= ?`)
         .all(cluster.id, hourMs, fromMs, fromMs + dayMs)
-      if (hours.length < (sumCodes.length * dayMs) / hourMs) return null
-      return sumCodes.map(function* (_, code) {
+      if (hours.length < (dimensionCodes.length * dayMs) / hourMs) return null
+      return dimensionCodes.map(function* (_, code) {
         for (const { dimension, counts } of hours) if (dimension === code) yield* decodeCounts(counts, fromMs)
       })
     })
@@ -120,7 +96,7 @@ export async function sumPeriods(
   const summedDays = storedEnds(dayMs, oldestMs, closedMs)
   for (let beforeMs = closedMs; !signal.aborted;) {
     while (summedDays.has(beforeMs)) beforeMs -= dayMs
-    const writtenMs = lastWriteBefore.get(cluster.id, coarseWidth, codeOf(dimensionCodes, 'op'), beforeMs / coarseMs)
+    const writtenMs = lastWriteBefore.get(cluster.id, coarseWidth, operations, beforeMs / coarseMs)
     if (writtenMs === undefined) return
     const fromMs = Math.floor(writtenMs / dayMs) * dayMs
     if (fromMs < oldestMs) return
@@ -131,7 +107,7 @@ export async function sumPeriods(
     for (let endMs = toMs; endMs > fromMs && !signal.aborted; endMs -= hourMs) {
       if (summedHours.has(endMs)) continue
       if (steps >= stepsPerRun) return
-      await sumHour(endMs - hourMs)
+      sumHour(endMs - hourMs)
       await endStep()
     }
     if (toMs === fromMs + dayMs && !signal.aborted) sumDay(fromMs)

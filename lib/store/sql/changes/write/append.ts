@@ -117,6 +117,5 @@ function rejectBatch(why: string): never {
  */
 export function dropStagedRows({ statements, epochs }: WriteParts, state: EpochState): void {
   statements.run('DELETE FROM change WHERE epoch_id = ? AND revision > ?').run(state.id, state.cursor)
-  statements.run('DELETE FROM marked_change WHERE epoch_id = ? AND revision > ?').run(state.id, state.cursor)
   epochs.setResyncOpen(state.id, false)
 }

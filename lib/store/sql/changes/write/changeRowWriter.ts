@@ -15,7 +15,7 @@ import type { Insert, Statements } from '../../engine/statements'
 import type { SummaryWriter } from '../../summaries/summaryWriter'
 import type { ValueWriter } from '../../values/valueWriter'
 import type { Keyed, KeyWriter } from '../keys'
-import { encodeMarks, isIndexed } from '../markColumns'
+import { encodeMarks } from '../markColumns'
 import { sealColumns } from '../seals'
 import type { ActivityTally } from './activityWriter'
 
@@ -34,12 +34,6 @@ const changeRows: Insert = {
     ...['manager_id', 'summary_id', 'lease_id', 'fingerprint', 'marks', 'holders', 'seal', 'seal_key'],
   ],
 }
-const markedRows: Insert = {
-  table: 'marked_change',
-  columns: ['epoch_id', 'revision', 'ordinal', 'marks'],
-  // Retention removes a row only with the last change of its revision, so a late change can meet one.
-  update: 'marks = excluded.marks',
-}
 
 /** Writes a change row with its key, labels, value and activity count, in the caller's transaction. */
 export function createChangeRowWriter(
@@ -49,7 +43,6 @@ export function createChangeRowWriter(
   const { dialect } = statements
   const { keys, labels, summaries, values, tally } = parts
   const insert = statements.inserter(changeRows)
-  const insertMarked = statements.inserter(markedRows)
   const newestValue = statements
     .select(int.orNull('value_id'))
     .from(`change ${dialect.indexedBy('change_key')} WHERE key_id = ? AND epoch_id = ? ORDER BY revision DESC LIMIT 1`)
@@ -140,14 +133,13 @@ export function createChangeRowWriter(
         change.valueBytes,
         valueId,
         managerId,
-        summaries.add(epochId, change, keyId, key.text),
+        summaries.add(epochId, change),
         change.leaseId === 0n ? null : change.leaseId,
         change.fingerprint,
         markBits,
         holdersJson,
         ...sealColumns(change.seal),
       ])
-      if (isIndexed(markBits)) insertMarked([epochId, change.revision, ordinal, markBits])
       if (change.origin === 'watch') {
         const { resourceId, namespaceId } = key
         tally.count({ atMs, resourceId, namespaceId, managerId, op, significance, valueBytes: change.valueBytes })

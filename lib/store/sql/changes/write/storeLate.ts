@@ -1,9 +1,8 @@
-import { minBigInt } from '@/lib/core/int64'
 import type { ChangeInput } from '../../../store'
 import { reopenPages } from '../../audit/reopenPages'
 import type { EpochState } from '../../clusters/epochs'
 import { int } from '../../engine/columns'
-import { forgetCounts } from '../sums/changeCounts'
+import { forgetBlocksOfVersions, type KeyAtRevision } from '../blocks/forgetBlocks'
 import { forgetSums } from '../sums/periodSums'
 import { saveLateRun } from '../unobserved'
 import type { WriteParts } from './append'
@@ -13,14 +12,16 @@ export function storeLate(parts: WriteParts, clusterId: number, state: EpochStat
   if (changes.length === 0) return
   const { statements, rows, chain, counters } = parts
   const timesMs: number[] = []
+  const versions: KeyAtRevision[] = []
   for (const prepared of rows.prepare(clusterId, state.id, changes)) {
     const { revision, ordinal } = prepared.item
     const atMs = placeInTime(parts, state.id, prepared.item)
     rows.insert({ clusterId, epochId: state.id, atMs, ordinal }, prepared)
     chain.markLate(clusterId, state, { revision, ordinal })
     timesMs.push(atMs)
+    versions.push({ keyId: prepared.key.id ?? 0, revision })
   }
-  forgetCounts(statements, state.id, changes.map(({ revision }) => revision).reduce(minBigInt))
+  forgetBlocksOfVersions(statements, state.id, versions)
   forgetSums(
     statements,
     clusterId,

@@ -5,7 +5,6 @@ import type { ClusterRef } from '../../../store'
 import { createChainRows, endOfRevision } from '../../chain/chainRows'
 import { checksumBytes, createChainWriter } from '../../chain/chainWriter'
 import { newestSeq } from '../../chain/historyHead'
-import { countAgain } from '../../changes/sums/changeCounts'
 import { forgetSums } from '../../changes/sums/periodSums'
 import { recordGap } from '../../changes/write/recordGap'
 import { flag, int, int64, type RowOf } from '../../engine/columns'
@@ -83,8 +82,7 @@ function dropStrayRows(statements: Statements, cluster: ClusterRef, epoch: Epoch
   const link = { kind: 'resync', seq: newestSeq(statements, cluster.id) + 1, epoch, ...rest } as const
   const changes = changesOf(createChainRows(statements), cluster.id, link)
   if (epoch.resyncOpen && changes.every(({ change }) => change?.origin === ORIGIN_RESYNC)) return null
-  for (const table of ['change', 'marked_change'])
-    statements.run(`DELETE FROM ${table} ${above}`).run(epoch.id, epoch.cursor)
+  statements.run(`DELETE FROM change ${above}`).run(epoch.id, epoch.cursor)
   statements.run('DELETE FROM unobserved WHERE epoch_id = ? AND from_revision > ?').run(epoch.id, epoch.cursor)
   return last
 }
@@ -103,7 +101,7 @@ function discard(
   for (const { revision, ordinal } of amended.flatMap(({ withoutSummary }) => withoutSummary))
     statements.run(`UPDATE change SET summary_id = NULL ${here}`).run(id, revision, ordinal)
   unlessCorrupt(() => pruneSummaries(statements, id, removed))
-  const orphans = { marked_change: true, late_change: true, audit_match: false }
+  const orphans = { late_change: true, audit_match: false }
   for (const { fromRevision, toRevision } of lost) {
     for (const [table, hasOrdinal] of Object.entries(orphans)) {
       statements
@@ -112,7 +110,6 @@ function discard(
           ${hasOrdinal ? `AND c.ordinal = ${table}.ordinal` : ''})`)
         .run(id, fromRevision, toRevision)
     }
-    countAgain(statements, id, [fromRevision, toRevision])
   }
 }
 

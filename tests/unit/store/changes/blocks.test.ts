@@ -3,14 +3,18 @@
 import { expect, it } from 'vitest'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { alertRuleInput } from '@/lib/contract'
+import { systemClock } from '@/lib/core/clock'
 import { prefixRange } from '@/lib/core/text/keyBytes'
 import { minuteMs } from '@/lib/core/time/lengths'
+import { openAuditStore, openPurger } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { feedHistory } from '../../../support/history/feedHistory'
+import { buildBlocks, indexHistory } from '../../../support/history/indexHistory'
 import { prune, storedChanges } from '../../../support/history/prunedHistory'
 import { shortOrLong } from '../../../support/longRun'
 
-const { signal } = new AbortController()
+const leftOut = { by: ['author', 'manager'], isLeftOut: true }
+const idOf = ({ epoch, revision }) => `${epoch} ${revision}`
 const keyText = ({ key }) => Buffer.from(key).toString()
 
 /** Most values are common, and the last of each list is rare. */
@@ -22,12 +26,12 @@ const fields = {
   user: [null, 'ben', 'ada'],
 }
 
-/** The history is counted twice. It is then pruned, and gets late changes and a key with another resource. */
+/** Each stage alters changes that have blocks, and is read before they are built again. */
 async function* stagesOf(random: () => number) {
   const history = await feedHistory()
   const { writer, cluster, ownership } = history
   const skewed = (values) => values[Math.min(values.length - 1, Math.floor(Math.log(random()) / Math.log(0.12)))]
-  const census = () => writer.takeCensus(cluster, ownership, async () => {}, signal)
+  const index = () => buildBlocks(history, 30_000n)
   const existing = new Set<string>()
   const startMs = Math.ceil(history.nowMs / minuteMs) * minuteMs
   let revision = 0n
@@ -50,23 +54,32 @@ async function* stagesOf(random: () => number) {
     }
     return { ...history.write({ ...drawn, ...own, ...given }), user }
   }
-  async function append(count: number) {
+  async function append(count: number, { isAudited = true } = {}) {
     const writes = Array.from({ length: count }, () => {
       revision += BigInt(2 + Math.floor(random() * 60))
       return writeOf()
     })
     for (let at = 0; at < count; at += 500) await history.append(writes.slice(at, at + 500))
-    await history.audit(writes.filter(({ user, op, resource }) => user && op === 'update' && resource !== 'leases'))
+    await history.audit(
+      writes.filter(({ user, op, resource }) => isAudited && user && op === 'update' && resource !== 'leases'),
+    )
     return writes
   }
-  const writes = await append(5_600)
-  await census()
+  const writes = await append(3_000)
+  index()
+  writes.push(...(await append(2_600)))
+  await indexHistory(history)
   await append(900)
-  await census()
+  index()
   await append(300)
-  yield ['counted', history, startMs]
+  yield ['indexed', history, startMs]
+  const unknown = writes.filter(({ user, op, resource }) => !user && op === 'update' && resource === 'configmaps')
+  await history.audit(unknown.slice(0, 9).map((one) => ({ ...one, user: 'zoe' })))
+  yield ['with late authors', history, startMs]
+  index()
   await prune(history, { heartbeats: writes[5_300].atMs })
   yield ['pruned', history, startMs]
+  index()
   const late = (at: number) =>
     writeOf({
       name: `late${at}`,
@@ -79,7 +92,7 @@ async function* stagesOf(random: () => number) {
     })
   await history.appendLate([late(5_500)])
   yield ['with a late change', history, startMs]
-  await census()
+  index()
   revision += 2n
   const { key } = writes.findLast(
     (one, at) => at < 100 && one.resource === 'pods' && existing.has(`pods ${one.namespace} ${one.name}`),
@@ -101,6 +114,26 @@ async function* stagesOf(random: () => number) {
     })),
   )
   yield ['with a redescribed key', history, startMs]
+  index()
+  const purger = await openPurger({ ...history, clock: systemClock })
+  const replace = async (row) =>
+    row.summary === 'plum' && row.revision % 3n === 0n ? { value: null, fingerprint: null, summary: 'redacted' } : null
+  await purger.purge(cluster, { replace, apply: true, by: 'test', signal: new AbortController().signal })
+  await purger.close()
+  yield ['purged', history, startMs]
+  index()
+  const audit = await openAuditStore(history)
+  await audit.drop(cluster, 0, writes[5_599].atMs)
+  await audit.close()
+  yield ['with expired authors', history, startMs]
+  const atMs = writes[5_000].atMs
+  await writer.openEpoch(cluster, ownership, { etcdClusterId: '2', kind: 'restored', reason: 'restored', atMs })
+  revision = writes[5_000].revision
+  existing.clear()
+  await append(400, { isAudited: false })
+  index()
+  await append(50, { isAudited: false })
+  yield ['with a new epoch', history, startMs]
 }
 
 /** Returns a filter of up to three conditions, and a test that does not use the store. */
@@ -128,6 +161,8 @@ function randomFilter(random: () => number, rows, usersOf) {
     [{ user }, (row) => usersOf(row).some((name) => name.includes(user))],
     [{ author }, (row) => [row.manager ?? '', ...usersOf(row)].some((name) => name.includes(author))],
     [{ text: 'plum' }, (row) => row.summary === 'plum'],
+    [{ keyPart: Buffer.from(other.name) }, (row) => keyText(row).includes(other.name)],
+    [{ notUpdatesOf: [one.key] }, (row) => row.op !== 'update' || keyText(row) !== keyText(one)],
     [{ fromMs: one.atMs }, (row) => row.atMs >= one.atMs],
     [{ toRevision: other.revision }, (row) => row.revision <= other.revision],
   ]
@@ -165,22 +200,23 @@ it.each(shortOrLong([1], [1, 2, 3, 4, 5, 6]))(
       const { reader, cluster } = history
       const rows = await storedChanges(history)
       const authors = await reader.authorNames(cluster, rows)
-      expect(authors.length).toBeGreaterThan(5)
-      const users = new Map(authors.map(({ revision, candidates }) => [revision, candidates.map(({ user }) => user)]))
-      for (let round = 0; round < 120; round++) {
-        const { filter, matches, isExcluded } = randomFilter(random, rows, (row) => users.get(row.revision) ?? [])
+      expect(authors.length, stage).toBeGreaterThan(0)
+      const users = new Map(authors.map((one) => [idOf(one), one.candidates.map(({ user }) => user)]))
+      const usersOf = (row) => users.get(idOf(row)) ?? []
+      for (let round = 0; round < 60; round++) {
+        const { filter, matches, isExcluded } = randomFilter(random, rows, usersOf)
         const title = `${stage}: ${JSON.stringify(filter, (_, value) => (typeof value === 'bigint' ? Number(value) : value))}`
         const [order, limit] = [round % 2 ? 'asc' : 'desc', round % 3 ? 7 : 300]
         const expected = (order === 'asc' ? rows : rows.toReversed()).filter(matches)
         const first = await reader.changes(cluster, filter, { order, limit, after: null })
         const second =
           first.length < limit ? [] : await reader.changes(cluster, filter, { order, limit, after: first.at(-1) })
-        const revisionsOf = (some) => some.map(({ revision }) => revision)
+        const revisionsOf = (some) => some.map(idOf)
         expect(revisionsOf([...first, ...second]), title).toEqual(revisionsOf(expected.slice(0, 2 * limit)))
         if (filter.text !== undefined) continue
 
         const steps = {
-          stepMs: [20_000, minuteMs, 5 * minuteMs][round % 3],
+          stepMs: [1_500, minuteMs, 5 * minuteMs][round % 3],
           includesEnd: round % 2 === 0,
           by: ['resource', 'manager'],
         }
@@ -202,11 +238,9 @@ it.each(shortOrLong([1], [1, 2, 3, 4, 5, 6]))(
             String,
           )
         expect(
-          byAuthor(await reader.excludedCounts(cluster, filter), ({ candidates }) =>
-            candidates.map(({ user }) => user),
-          ),
+          byAuthor(await reader.countChanges(cluster, filter, leftOut), ({ author }) => author.map(({ user }) => user)),
           title,
-        ).toEqual(byAuthor(rows.filter(isExcluded), (row) => users.get(row.revision) ?? []))
+        ).toEqual(byAuthor(rows.filter(isExcluded), usersOf))
       }
       expect((await reader.verify(cluster)).firstBad, stage).toBeNull()
     }
@@ -229,7 +263,7 @@ it('counts by author through the index of a few keys, if other keys have many mo
   ]) {
     const filter = { resources: ['configmaps'], by: { names: [name], people: false, audited: [], firstReads: [] } }
     expect(totalOf(await reader.countChanges(cluster, filter, { stepMs: minuteMs })), name).toBe(kept)
-    expect(totalOf(await reader.excludedCounts(cluster, filter)), name).toBe(10 - kept)
+    expect(totalOf(await reader.countChanges(cluster, filter, leftOut)), name).toBe(10 - kept)
   }
 })
 

@@ -1,0 +1,1 @@
+-- Its conversion in lib/store/sql/conversions has built the blocks of the existing changes (ADR 0160).
