@@ -15,7 +15,6 @@ const minutes = [120, 360]
 
 /** Each of these must still grow, so that an entry is removed when it is no longer needed. */
 const mayGrow = {
-  'A search reads up to 2,000 values': /^\S+ q=(Aloha|zzyzx) whole/,
   'A report lists up to 200 events, and reads each value through the deltas of its key': /^(\/api\/v1)?\/report /,
   'A summary groups up to 300 edits by their values': /^\/api\/v1\/summary .*whole/,
   'They read up to 10,000 or 20,000 changes': /^\/(authors |fights whole|(restore-preview|recovery) .*earlyRevision)/,
@@ -64,7 +63,7 @@ it('reads no more rows for a small answer when the history is three times as lon
   expect(long.size).toBeGreaterThan(350)
   expect(growing.filter(({ name }) => !Object.values(mayGrow).some((pattern) => pattern.test(name)))).toEqual([])
   for (const [reason, pattern] of Object.entries(mayGrow))
-    expect(
+    expect.soft(
       growing.some(({ name }) => pattern.test(name)),
       reason,
     ).toBe(true)

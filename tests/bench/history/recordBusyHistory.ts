@@ -1,7 +1,7 @@
 /**
  * Records the busy cluster with its audit log, metrics and polls. It runs in the directory of the checkout whose code
- * writes the database, because a version cannot open a later format. The arguments are the URL, the number of changes
- * and the time of the first one.
+ * writes the database, because a version cannot open a later format. The arguments are the URL, the number of changes,
+ * the time of the first one and the shape.
  */
 import path from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -25,7 +25,7 @@ const readings = []
 let changes = 0
 
 function* batches() {
-  for (const batch of busyCluster(startMs)) {
+  for (const batch of busyCluster(startMs, 1, process.argv[5] === 'wide')) {
     for (const { events } of batch.commits) changes += events.length
     readings.push({ atMs: batch.atMs, revision: batch.commits.at(-1).revision, compactRevision: 0n, sizeBytes: 6e7 })
     yield batch
@@ -55,6 +55,7 @@ await history.close()
 // A collector rolls its samples up as they arrive, and leaves these marks. Without them, charts read raw samples.
 const db = new DatabaseSync(databaseUrl.slice('file:'.length))
 const rolledMs = Math.floor(readings[0].atMs / hourMs) * hourMs
-for (const level of [60, 600]) db.prepare('INSERT INTO upkeep (name, value) VALUES (?, ?)').run(`rolled:${level}`, rolledMs)
+for (const level of [60, 600])
+  db.prepare('INSERT INTO upkeep (name, value) VALUES (?, ?)').run(`rolled:${level}`, rolledMs)
 db.close()
 process.exit()

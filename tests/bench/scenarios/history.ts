@@ -19,6 +19,13 @@ const screens = mainScreens({ Deployment: 'Deployment/shop/app-0', CronJob: 'Cro
 
 export const historyOnSqlite = (bench: Bench) => history(bench, 'SQLite')
 
+export async function* wideHistory(bench: Bench): Figures {
+  const changes = historyChanges / 10
+  const databases = await busyDatabases(bench, changes, undefined, 'wide')
+  const timed = await inTurn(databases, rounds, (one) => timeRequests(one, one === databases.at(-1)))
+  yield* requestFigures(`${changes.toLocaleString('en')} changes in 500 namespaces`, timed, [])
+}
+
 export async function* historyOnPostgresql(bench: Bench): Figures {
   const server = await startPostgres()
   bench.defer(server.dispose)
@@ -29,6 +36,11 @@ export async function* historyOnPostgresql(bench: Bench): Figures {
 async function* history(bench: Bench, engine: string, postgresql?: string): Figures {
   const title = `${historyChanges.toLocaleString('en')} changes on ${engine}`
   const databases = await busyDatabases(bench, historyChanges, postgresql)
+  if (postgresql === undefined) {
+    const each = (value: (one: BusyDatabase) => number) => databases.map((one) => [value(one)])
+    yield { name: `${title}: opening them, with the upgrade`, unit: 's', rounds: each((one) => one.openedSeconds) }
+    yield { name: `${title}: disk`, unit: 'MiB', rounds: each((one) => one.usedBytes / 1024 ** 2) }
+  }
   const [tenth] = (await busyDatabases(bench, historyChanges / 10, postgresql)).slice(-1)
   const large = await inTurn(databases, rounds, (one) => timeRequests(one, one === databases.at(-1)))
   const [small] = await inTurn([tenth], rounds, (one) => timeRequests(one, true))
@@ -96,6 +108,7 @@ function requestFigures(title: string, large: Timed[][][], small: Timed[][]): Fi
   const isExport = ({ name }: Timed) => /^\/(changes\/)?export /.test(name)
   const isBacktest = ({ name }: Timed) => name.startsWith('backtest')
   const isSmall = (one: Timed) => one.bytes < smallBytes && !isCommand(one) && !isExport(one) && !isBacktest(one)
+  const isFilter = (one: Timed) => isSmall(one) && /^(\/api\/v1)?\/(changes|change-times|authors) /.test(one.name)
   const figure = (name: string, unit: string, test: (one: Timed) => boolean, value: (some: Timed[]) => number) => {
     const names = new Set(listed.filter(test).map((one) => one.name))
     const rounds = pick(large, (round) => value(round.filter((one) => names.has(one.name))))
@@ -103,6 +116,8 @@ function requestFigures(title: string, large: Timed[][][], small: Timed[][]): Fi
   }
   const middle = (some: Timed[]) => median(some.map(({ seconds }) => seconds))
   const slowest = (some: Timed[]) => Math.max(...some.map(({ seconds }) => seconds))
+  const mostOf = (some: Timed[]) =>
+    some.map(({ seconds }) => seconds).sort((a, b) => a - b)[Math.ceil(0.95 * some.length) - 1]
   const share = (test: (one: Timed) => boolean) => (some: Timed[]) => (100 * some.filter(test).length) / some.length
   const hasGrown = ({ name, seconds }: Timed) => seconds > noiseSeconds && seconds > 2 * secondsOf(small, name)
   return [
@@ -113,7 +128,11 @@ function requestFigures(title: string, large: Timed[][][], small: Timed[][]): Fi
       isSmall,
       share(({ seconds }) => seconds > targetSeconds),
     ),
-    ...figure('those that take over twice the time of a tenth of the history', '%', isSmall, share(hasGrown)),
+    ...(small.length === 0
+      ? []
+      : figure('those that take over twice the time of a tenth of the history', '%', isSmall, share(hasGrown))),
+    ...figure('95th percentile of # lists, histograms, counts of authors and searches', 's', isFilter, mostOf),
+    ...figure('the slowest of those', 's', isFilter, slowest),
     ...figure(`the slowest (\`${listed.find(isSmall)?.name}\`)`, 's', isSmall, slowest),
     ...figure('slowest first byte of # exports', 's', isExport, (some) =>
       Math.max(...some.map((one) => one.firstByteSeconds)),

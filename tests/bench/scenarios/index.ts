@@ -9,6 +9,7 @@ export const scenarios: Record<string, () => Promise<Scenario>> = {
   fleet: async () => (await import('./fleet')).fleet,
   large: async () => (await import('./large')).large,
   history: async () => (await import('./history')).historyOnSqlite,
+  wide: async () => (await import('./history')).wideHistory,
   postgresql: async () => (await import('./history')).historyOnPostgresql,
   overload: async () => (await import('./overload')).overload,
   start: async () => (await import('./start')).start,

@@ -16,8 +16,11 @@ export const busyChangesPerSecond = 16
 const rareManager = 'helm'
 const stepMs = 10_000
 
-/** `share` scales the numbers of objects and of writes. The generator never ends. */
-export function* busyCluster(fromMs: number, share = 1): Generator<WrittenBatch> {
+/**
+ * `share` scales the numbers of objects and of writes. A wide cluster has 500 namespaces, and its audit log names one of
+ * 1,000 kubelets at random. The generator never ends.
+ */
+export function* busyCluster(fromMs: number, share = 1, isWide = false): Generator<WrittenBatch> {
   const { world, clock, step, read, take } = createCluster(fromMs)
   const { objects, random } = world
   const scaled = (count: number) => Array.from({ length: Math.ceil(count * share) }, (_, at) => at)
@@ -25,7 +28,10 @@ export function* busyCluster(fromMs: number, share = 1): Generator<WrittenBatch>
     ...scaled(100).map((at) => addNode(world, `node-${at}`)),
     ...scaled(25).map((at) => addLease(world, 'kube-system', `operator-${at}`, 'operator')),
   ]
-  const teams = scaled(200).map((at) => ({ namespace: at % 10 === 0 ? 'shop' : `team-${at % 10}`, name: `app-${at}` }))
+  const teams = scaled(isWide ? 556 : 200).map((at) => ({
+    namespace: at % 10 === 0 ? 'shop' : `team-${isWide ? at : at % 10}`,
+    name: `app-${at}`,
+  }))
   for (const namespace of new Set(teams.map((one) => one.namespace))) {
     if (objects.get('Namespace', undefined, namespace) !== null) continue
     objects.create(
@@ -65,7 +71,11 @@ export function* busyCluster(fromMs: number, share = 1): Generator<WrittenBatch>
       })
     }
     read()
-    yield take()
+    const batch = take()
+    for (const { user } of isWide ? batch.auditEvents : [])
+      if (user.username.startsWith('system:node:'))
+        user.username = `system:node:node-${Math.floor(random.next() * 1_000)}`
+    yield batch
   }
 }
 
