@@ -1,4 +1,6 @@
+import { createBoundedCache } from '../../core/boundedCache'
 import { AppError } from '../../core/errors'
+import { byteText } from '../../core/text/byteText'
 import type { BlockStore, ChangeRow, ClusterRef, EditedWords, StoredBlock, StoreReader } from '../../store'
 import { editedLines, searchedEdits } from '../changes/changedText'
 import { wordsOfLines } from '../changes/searchedLines'
@@ -19,6 +21,8 @@ const maxBlockingMs = 10
 export class BlockIndexer {
   hasQueue = true
   #lookedMs = 0
+  /** When each key last had an edit that was left out. Its next ones are left out without the cost of comparing them. */
+  readonly #bulkyMs = createBoundedCache<string, number>(64 * 1024)
 
   /** `reader` must not mask, because a rule can be removed again, and a search must then find what it has hidden. */
   constructor(
@@ -73,11 +77,16 @@ export class BlockIndexer {
 
   /** Null leaves the edit unindexed, so that a search reads it. */
   async #wordsOf(row: ChangeRow): Promise<string | null> {
+    const key = `${row.epoch} ${byteText(row.key)}`
+    const isAfterBulky = Math.abs(row.atMs - (this.#bulkyMs.get(key) ?? -Infinity)) < rewrittenWithinMs
+    if (isAfterBulky && row.op === 'update' && row.valueBytes > bulkyLength) return null
     try {
       const { lines, previousMs } = await editedLines(this.reader, this.cluster, row)
       const words = wordsOfLines(lines)
       const isRewritten = row.op === 'update' && row.atMs - (previousMs ?? 0) < rewrittenWithinMs
-      return isRewritten && words.length > bulkyLength ? null : words
+      if (!isRewritten || words.length <= bulkyLength) return words
+      this.#bulkyMs.set(key, row.atMs, key.length)
+      return null
     } catch (error) {
       // One corrupt value must not keep the rest of the history from being indexed.
       if (error instanceof AppError && error.code === 'INTERNAL') return null

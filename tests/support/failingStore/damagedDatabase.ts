@@ -5,6 +5,7 @@ import { expect } from 'vitest'
 import type { KeyEvent } from '@/lib/etcd'
 import { openTables } from '../history/databaseTables'
 import { recordedCluster, recordedState } from '../history/readHistory'
+import { undoBlocks } from '../history/releasedDatabase'
 import { expectHistory } from './expectHistory'
 import { keysAt, scriptedTransactions, type Transaction } from './scriptedCluster'
 import { openScriptedRecorder } from './scriptedRecorder'
@@ -83,6 +84,7 @@ export function transactionsOf(name: string): Transaction[] {
 export function damage(databaseUrl: string, ...statements: string[]): void {
   const tables = openTables(databaseUrl)
   for (const sql of statements) expect(tables.run(sql), sql).toBeGreaterThan(0)
+  undoBlocks(tables)
   tables.run("DELETE FROM _prisma_migrations WHERE migration_name = '20270119000001_repair_damage'")
   tables.close()
 }

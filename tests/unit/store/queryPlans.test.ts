@@ -22,7 +22,10 @@ async function plansOf(text: string, read: (database: TestDatabase) => Promise<u
   const parts = { statements, labels: createLabelReader(statements), epochs: { all: () => [] } }
   const existing = createExistingWorkloads(statements)
   const caches = { existing, keptRows: createKeptRows(statements, existing) }
-  await read({ ...database, reader: { ...createTrackedReader(parts, () => 1, caches), ...createChangesReader(parts) } })
+  await read({
+    ...database,
+    reader: { ...createTrackedReader(parts, () => 1, caches), changes: createChangesReader(parts) },
+  })
   return prepare.mock.calls
     .filter(([sql]) => sql.includes(text))
     .flatMap(([sql]) => db.prepare(`EXPLAIN QUERY PLAN ${sql}`).all(...sql.match(/\?/g).fill(1)))

@@ -77,15 +77,14 @@ it('resumes after each step, and serves no read until it is complete', async () 
       (error) => expect(error.message).toBe('killed') && false,
     )
   }
-  // The fixture has 14 pages and some changes after them. A step covers 8 pages, or 5,000 changes.
+  // The fixture has 14 pages and some changes after them. A step covers 8 pages, 5,000 changes or a block.
   expect(reported).toEqual(
     [
-      'the search index',
       'the oldest changes',
       'the oldest changes',
       'the alerts',
-      ...Array(2).fill('the index of changes'),
       ...Array(3).fill('the check for damage from a full disk'),
+      'the index of changes',
     ].map((one) => `Upgrading ${one}: N%`),
   )
   expect(await meaningOf(databaseUrl, '1')).toBe(readByRelease[1])
