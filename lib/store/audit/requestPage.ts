@@ -64,38 +64,66 @@ export function unpackRequests(ids: Uint8Array, packed: Uint8Array, firstMs: num
     at += length
     return bytes.toString('utf8', at - length, at)
   })
-  const column = () => Array.from({ length: count }, next)
-  const stringColumn = () => column().map((number) => strings[number] ?? '')
+  const column = () => {
+    const numbers: number[] = []
+    while (numbers.length < count) numbers.push(next())
+    return numbers
+  }
   const [deltas, took, codes] = [column(), column(), column()]
-  const named = Object.fromEntries([...texts, ...moreTexts, ...lists].map((name) => [name, stringColumn()]))
-  const managers = at < bytes.length ? stringColumn() : []
-  const denials = at < bytes.length ? stringColumn() : []
+  const columns = new Map([...texts, ...moreTexts, ...lists].map((name) => [name, column()]))
+  const textsOf =
+    (numbers: readonly number[] = []) =>
+    (index: number) =>
+      strings[numbers[index] ?? -1] ?? ''
+  /** Requests with the same list share it. */
+  const listsOf = (numbers?: readonly number[]) => {
+    const textAt = textsOf(numbers)
+    const known = new Map<string, readonly string[]>()
+    const split = (text: string) => text.split(separator).filter((one) => one)
+    return (index: number) => known.getOrInsertComputed(textAt(index), split)
+  }
+  const verb = textsOf(columns.get('verb'))
+  const user = textsOf(columns.get('user'))
+  const actingAs = textsOf(columns.get('actingAs'))
+  const agent = textsOf(columns.get('agent'))
+  const resource = textsOf(columns.get('resource'))
+  const subresource = textsOf(columns.get('subresource'))
+  const namespace = textsOf(columns.get('namespace'))
+  const name = textsOf(columns.get('name'))
+  const reason = textsOf(columns.get('reason'))
+  const detail = textsOf(columns.get('detail'))
+  const claim = textsOf(columns.get('claim'))
+  const manager = textsOf(at < bytes.length ? column() : [])
+  const denial = textsOf(at < bytes.length ? column() : [])
+  const groups = listsOf(columns.get('groups'))
+  const from = listsOf(columns.get('from'))
+  if (ids.length < count * bytesPerId) throw new RangeError('the IDs of an audit page are truncated')
+  const hex = Buffer.from(ids.buffer, ids.byteOffset, ids.length).toString('hex')
   let endMs = firstMs
   return deltas.map((delta, index) => {
     endMs += delta
     const tookMs = took[index] ?? 0
-    const text = (name: (typeof texts)[number] | (typeof moreTexts)[number]) => named[name]?.[index] ?? ''
-    const list = (name: (typeof lists)[number]) => (named[name]?.[index] ?? '').split(separator).filter((one) => one)
     return {
-      ...idFrom(ids, index),
+      id: uuidAt(hex, 2 * index * bytesPerId),
+      stage: ids[(index + 1) * bytesPerId - 1] === 1 ? 'started' : 'complete',
       atMs: endMs - tookMs,
       tookMs,
       code: codes[index] ?? 0,
-      verb: text('verb'),
-      user: text('user'),
-      actingAs: text('actingAs'),
-      agent: text('agent'),
-      resource: text('resource'),
-      subresource: text('subresource'),
-      namespace: text('namespace'),
-      name: text('name'),
-      reason: text('reason'),
-      detail: text('detail'),
-      claim: text('claim'),
-      manager: managers[index] ?? '',
-      denial: denials[index] ?? '',
-      groups: list('groups'),
-      from: list('from'),
+      verb: verb(index),
+      user: user(index),
+      actingAs: actingAs(index),
+      agent: agent(index),
+      resource: resource(index),
+      subresource: subresource(index),
+      namespace: namespace(index),
+      name: name(index),
+      reason: reason(index),
+      detail: detail(index),
+      claim: claim(index),
+      manager: manager(index),
+      denial: denial(index),
+      groups: groups(index),
+      from: from(index),
     }
   })
 }
@@ -108,9 +136,7 @@ export function idOf({ id, stage }: Pick<AuditRequest, 'id' | 'stage'>): Buffer 
   return Buffer.concat([bytes.subarray(0, 16), Buffer.of(stage === 'started' ? 1 : 0)])
 }
 
-function idFrom(ids: Uint8Array, index: number): Pick<AuditRequest, 'id' | 'stage'> {
-  const bytes = Buffer.from(ids.buffer, ids.byteOffset + index * bytesPerId, bytesPerId)
-  const hex = bytes.toString('hex', 0, 16)
-  const id = [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-')
-  return { id, stage: bytes[16] === 1 ? 'started' : 'complete' }
+function uuidAt(hex: string, at: number): string {
+  const part = (from: number, to: number) => hex.slice(at + from, at + to)
+  return [part(0, 8), part(8, 12), part(12, 16), part(16, 20), part(20, 32)].join('-')
 }

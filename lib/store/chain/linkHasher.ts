@@ -1,5 +1,7 @@
 import { createHash, type Hash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
+import { crcInHash } from '../value/encoding'
+import type { Integer } from '../value/integer'
 
 /**
  * Defines the canonical bytes of a chain link and its hash, for both writing and verification. README.md in this
@@ -23,17 +25,17 @@ export const genesisHash: Uint8Array = new Uint8Array(32)
 export const bytesPerChecksum = 4
 
 /** The hashed fields of a change. Enums are hashed as codes and names as text. Database IDs are never hashed. */
-export interface ChainedChange {
-  readonly revision: bigint
+export interface ChainedChange<Int64 extends Integer = bigint> {
+  readonly revision: Int64
   readonly ordinal: number
   readonly op: number
   readonly significance: number
   readonly origin: number
   readonly atSource: number
   readonly atMs: number
-  readonly createRevision: bigint
-  readonly version: bigint
-  readonly leaseId: bigint
+  readonly createRevision: Int64
+  readonly version: Int64
+  readonly leaseId: Int64
   readonly valueBytes: number
   readonly key: Uint8Array
   readonly fingerprint: Uint8Array | null
@@ -44,7 +46,7 @@ export interface ChainedChange {
   readonly summary: string | null
   readonly value: Uint8Array | null
   /** `hashOf(value)`. Its low 32 bits are the CRC-32. */
-  readonly valueHash: bigint | null
+  readonly valueHash: Int64 | null
 }
 
 export interface LinkEnd {
@@ -96,8 +98,12 @@ export function createLinkHasher() {
     view.setUint32(used, value)
     used += 4
   }
-  function putInt64(value: bigint): void {
-    view.setBigInt64(used, value)
+  function putInt64(value: Integer): void {
+    if (typeof value === 'bigint') view.setBigInt64(used, value)
+    else {
+      view.setInt32(used, Math.floor(value / 2 ** 32))
+      view.setUint32(used + 4, value >>> 0)
+    }
     used += 8
   }
   function putBytes(value: Uint8Array | null): void {
@@ -124,7 +130,7 @@ export function createLinkHasher() {
     view.setUint32(at, text === null ? nullLength : used - at - 4)
   }
 
-  function putFields(change: ChainedChange): void {
+  function putFields(change: ChainedChange<Integer>): void {
     putByte(1)
     putInt64(change.revision)
     putUint32(change.ordinal)
@@ -156,11 +162,11 @@ export function createLinkHasher() {
       putByte(linkFormat)
     },
     /** Returns the change's checksum. Throws RangeError if a number is out of range for its field. */
-    add(change: ChainedChange): number {
+    add(change: ChainedChange<Integer>): number {
       ensureCapacity(maxEncodedSize(change))
       const start = used
       putFields(change)
-      const seed = change.valueHash === null ? 0 : Number(BigInt.asUintN(32, change.valueHash))
+      const seed = change.valueHash === null ? 0 : crcInHash(change.valueHash)
       const checksum = crc32(scratch.subarray(start, used), seed)
       if (change.value !== null) {
         if (used + change.value.length <= scratch.length) {
@@ -188,7 +194,7 @@ export function createLinkHasher() {
   }
 }
 
-function maxEncodedSize(change: ChainedChange): number {
+function maxEncodedSize(change: ChainedChange<Integer>): number {
   const units =
     lengthOf(change.resource) +
     lengthOf(change.namespace) +

@@ -1,4 +1,5 @@
 import { constants, crc32, deflateRawSync, inflateRawSync } from 'node:zlib'
+import type { Integer } from './integer'
 import { applySplice, spliceOf } from './splice'
 
 /** Encodes a value as a splice (a delta against earlier values), as deflated bytes, or raw if neither saves space. */
@@ -50,6 +51,14 @@ const deflatePreference = 1.5
 export function hashOf(value: Uint8Array): bigint {
   return (BigInt(value.length) << 32n) | BigInt(crc32(value))
 }
+
+/** The length that {@link hashOf} has stored. */
+export const lengthInHash = (hash: Integer): number =>
+  typeof hash === 'number' ? Math.floor(hash / 2 ** 32) : Number(BigInt.asUintN(63, hash) >> 32n)
+
+/** The CRC-32 that {@link hashOf} has stored. */
+export const crcInHash = (hash: Integer): number =>
+  typeof hash === 'number' ? hash >>> 0 : Number(BigInt.asUintN(32, hash))
 
 /** Chooses the encoding of a value. The aid is ignored if there is no base. */
 export function encodeValue(value: Uint8Array, { base, aid }: Sources<Uint8Array>): EncodedValue {

@@ -245,63 +245,88 @@ function putPlain(value: Uint8Array, from: number, to: number): void {
   out.bytes(value, from, to)
 }
 
+/** A part of a buffer. Unlike a subarray, one can be reused for many values. */
+export interface ByteSpan {
+  bytes: Uint8Array
+  start: number
+  length: number
+}
+
+export const spanOf = (bytes: Uint8Array = noBytes): ByteSpan => ({ bytes, start: 0, length: bytes.length })
+
 /** Reverses {@link spliceOf}. Throws RangeError if the splice does not match its sources or `length`. */
 export function applySplice(splice: Uint8Array, base: Uint8Array, aid: Uint8Array | null, length: number): Uint8Array {
-  const aidBytes = aid ?? noBytes
   const value = new Uint8Array(length)
+  applySpliceInto(spanOf(value), spanOf(splice), spanOf(base), spanOf(aid ?? noBytes))
+  return value
+}
+
+/** Like {@link applySplice}, but fills `value`, which must not overlap the other spans. */
+export function applySpliceInto(value: ByteSpan, splice: ByteSpan, base: ByteSpan, aid: ByteSpan): void {
+  const end = splice.start + splice.length
   let written = 0
-  const shifts = [0, 0]
-  const ends = [0, 0]
-  for (let at = 0; at < splice.length;) {
-    const operation = readVarint(splice, at)
+  let baseShift = 0
+  let baseEnd = 0
+  let aidShift = 0
+  let aidEnd = 0
+  let at = splice.start
+  while (at < end) {
+    const operation = readVarint(splice.bytes, at)
     at = operation.end
     const code = operation.value & 7
     let count = Math.floor(operation.value / 8)
     if (code === PACKED && count === 0) count = uidLength
-    if (written + count > length) throw mismatchError()
+    if (written + count > value.length) throw mismatchError()
     if (code === LITERAL) {
-      if (at + count > splice.length) throw mismatchError()
-      value.set(splice.subarray(at, at + count), written)
+      copyBytes(splice.bytes, at, count, value.bytes, value.start + written)
       at += count
     } else if (code === PACKED) {
-      at = readPacked(splice, at, value, written, count, operation.value < 8)
+      at = readPacked(splice.bytes, at, value.bytes, value.start + written, count, operation.value < 8)
     } else {
-      const which = code < FROM_AID ? 0 : 1
-      const how = code - (which === 0 ? FROM_BASE : FROM_AID)
-      let from = how === CONTINUED ? (ends[which] ?? 0) : written + (shifts[which] ?? 0)
-      if (how === DISTANT) {
-        const zigzag = readVarint(splice, at)
+      const isAid = code >= FROM_AID
+      const how = code - (isAid ? FROM_AID : FROM_BASE)
+      let from = written + (isAid ? aidShift : baseShift)
+      if (how === CONTINUED) from = isAid ? aidEnd : baseEnd
+      else if (how === DISTANT) {
+        const zigzag = readVarint(splice.bytes, at)
         at = zigzag.end
         from += zigzag.value % 2 === 1 ? -(zigzag.value + 1) / 2 : zigzag.value / 2
       }
-      copy(which === 0 ? base : aidBytes, which === 0 ? null : value, from, written, count, value)
-      shifts[which] = from - written
-      ends[which] = from + count
+      copy(isAid ? aid : base, isAid, from, written, count, value)
+      if (isAid) {
+        aidShift = from - written
+        aidEnd = from + count
+      } else {
+        baseShift = from - written
+        baseEnd = from + count
+      }
     }
     written += count
   }
-  if (written !== length) throw mismatchError()
-  return value
+  if (at !== end || written !== value.length) throw mismatchError()
 }
 
-/** Copies from the source, or from the output so far (`own`) if the offset is past the end of the source. */
-function copy(
-  source: Uint8Array,
-  own: Uint8Array | null,
-  from: number,
-  written: number,
-  count: number,
-  value: Uint8Array,
-): void {
+/** Copies from the source. The aid is followed by the output so far. */
+function copy(source: ByteSpan, isAid: boolean, from: number, written: number, count: number, value: ByteSpan): void {
   if (from < 0) throw mismatchError()
+  const { bytes, start } = value
   if (from + count <= source.length) {
-    value.set(source.subarray(from, from + count), written)
+    copyBytes(source.bytes, source.start + from, count, bytes, start + written)
     return
   }
-  const start = from - source.length
-  if (own === null || start < 0 || start >= written) throw mismatchError()
+  const own = from - source.length
+  if (!isAid || own < 0 || own >= written) throw mismatchError()
   // Copies byte by byte, because the range can overlap its own output.
-  for (let i = 0; i < count; i++) value[written + i] = own[start + i] ?? 0
+  for (let i = 0; i < count; i++) bytes[start + written + i] = bytes[start + own + i] ?? 0
+}
+
+/** A loop copies fewer bytes than this faster than a call into native code. */
+const shortCopy = 32
+
+function copyBytes(source: Uint8Array, from: number, count: number, target: Uint8Array, to: number): void {
+  if (count < shortCopy) for (let i = 0; i < count; i++) target[to + i] = source[from + i] ?? 0
+  else if (source === target) target.copyWithin(to, from, from + count)
+  else target.set(source.subarray(from, from + count), to)
 }
 
 function mismatchError(): RangeError {

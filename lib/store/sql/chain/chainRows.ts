@@ -1,11 +1,13 @@
 import { AppError } from '@/lib/core/errors'
 import { maxInt64, minBigInt } from '@/lib/core/int64'
 import type { ChainedChange } from '../../chain/linkHasher'
+import type { Integer } from '../../value/integer'
 import { leaseColumn } from '../changes/changeColumns'
 import { describeKey } from '../changes/keys'
 import type { StoredMarks } from '../changes/markColumns'
 import { createLabelReader } from '../clusters/labels'
 import { blob, bytesOf, int, int64, lazy, numberOrNull, ofTable, type RowOf, text, unchecked } from '../engine/columns'
+import type { Dialect } from '../engine/dialect'
 import type { Cell, Statements } from '../engine/statements'
 import { createSummaryReader } from '../summaries/summaryReader'
 import { createValueReader } from '../values/valueReader'
@@ -25,7 +27,7 @@ export interface ChainPosition {
 
 /** Kept small, because all values of a page may be decoded without yielding to the event loop. */
 export const rowsPerPage = 100
-const valueCacheBytes = 16 * 1024 * 1024
+export const valueCacheBytes = 16 * 1024 * 1024
 
 export const beforeAll: ChainPosition = { revision: -(2n ** 63n), ordinal: 0 }
 /** The position after all changes of a revision. */
@@ -40,10 +42,24 @@ export function* pagesAfter(start: ChainPosition, read: (after: ChainPosition) =
 }
 
 /** The key to name in a verification failure, or null if the row has none. */
-export const keyOfRow = ({ key }: ChainRow): Buffer | null => (key instanceof Uint8Array ? bytesOf(key) : null)
+export const keyOfRow = ({ key }: Pick<ChainRow, 'key'>): Buffer | null =>
+  key instanceof Uint8Array ? bytesOf(key) : null
 
 /** Selects the resource, namespace or name that the key had when the link was written. */
 const asLinked = (column: string) => `CASE WHEN b.key_id IS NULL THEN k.${column} ELSE b.${column} END`
+export const linkedDescription = {
+  resourceId: int.orNull(asLinked('resource_id')),
+  namespaceId: int.orNull(asLinked('namespace_id')),
+  nameTail: int.orNull(asLinked('name_tail')),
+  name: text.orNull(asLinked('name')),
+}
+/** Joins what {@link linkedDescription} needs besides the key `k`. Binds the number of the link. */
+export const joinLinkedDescription = (dialect: Dialect) =>
+  dialect.leftLookupJoin(
+    'key_before',
+    'b',
+    'b.key_id = k.id AND b.seq = (SELECT min(seq) FROM key_before WHERE key_id = k.id AND seq > ?)',
+  )
 /** Loading a page checks only revisions and ordinals. Any other corrupt cell makes `read` fail for only that row. */
 const columns = {
   ...ofTable('c', { revision: int64, ordinal: int, valueId: unchecked, summaryId: unchecked }),
@@ -51,10 +67,7 @@ const columns = {
   describedUntil: unchecked('b.seq'),
   references: lazy({
     ...ofTable('c', { epochId: int, managerId: int.orNull }),
-    resourceId: int.orNull(asLinked('resource_id')),
-    namespaceId: int.orNull(asLinked('namespace_id')),
-    nameTail: int.orNull(asLinked('name_tail')),
-    name: text.orNull(asLinked('name')),
+    ...linkedDescription,
   }),
   fields: lazy({
     ...ofTable('c', { op: int, significance: int, origin: int, atMs: int, valueBytes: int }),
@@ -80,10 +93,7 @@ export function createChainRows(statements: Statements, only = 'true') {
   const values = createValueReader(statements, valueCacheBytes)
   const labels = createLabelReader(statements)
   const summaries = createSummaryReader(statements)
-  const atLink = `b.key_id = c.key_id
-    AND b.seq = (SELECT min(seq) FROM key_before WHERE key_id = c.key_id AND seq > ?)`
-  const described = `LEFT JOIN key AS k ON k.id = c.key_id
-  ${dialect.leftLookupJoin('key_before', 'b', atLink)}`
+  const described = `LEFT JOIN key AS k ON k.id = c.key_id ${joinLinkedDescription(dialect)}`
   // Each page is one statement, so it sees each change consistently with its `late_change` and `key_before` rows.
   const inOrder = statements.select(columns).from(`change AS c ${described}
      WHERE c.epoch_id = ? AND (c.revision, c.ordinal) > (?, ?) AND (c.revision, c.ordinal) <= (?, ?)
@@ -117,13 +127,8 @@ export function createChainRows(statements: Statements, only = 'true') {
       if (numberOrNull(row.clusterId) !== clusterId) throw corruptError('its key is missing')
       const [fields, references, valueId] = [row.fields(), row.references(), numberOrNull(row.valueId)]
       const stored = valueId === null ? null : values.read(valueId)
-      const { valueBytes, fingerprint } = fields
-      // The length is not checked if there is a fingerprint, because partial redaction changes a value's length.
-      if (stored !== null && fingerprint === null && stored.raw.byteLength !== valueBytes) {
-        throw corruptError(`its value has ${stored.raw.byteLength} bytes instead of ${valueBytes}`)
-      }
       // A missing label reads as null, which the checksum then detects.
-      return Object.assign(fields, describeKey(Object.assign(references, { key: bytesOf(row.key) }), labels), {
+      const change = Object.assign(fields, describeKey(Object.assign(references, { key: bytesOf(row.key) }), labels), {
         revision: row.revision,
         ordinal: row.ordinal,
         manager: labels.textOf(references.managerId),
@@ -131,8 +136,16 @@ export function createChainRows(statements: Statements, only = 'true') {
         value: stored?.raw ?? null,
         valueHash: stored?.hash ?? null,
       })
+      checkValueLength(change)
+      return change
     },
   }
+}
+
+/** The length is not checked if there is a fingerprint, because partial redaction changes a value's length. */
+export function checkValueLength({ value, valueBytes, fingerprint }: ChainedChange<Integer>): void {
+  if (value !== null && fingerprint === null && value.byteLength !== valueBytes)
+    throw corruptError(`its value has ${value.byteLength} bytes instead of ${valueBytes}`)
 }
 
 /** If few changes are selected, a statement without this bound would scan the rest of the epoch. */

@@ -49,6 +49,7 @@ export async function verify(
   const settled = Promise.allSettled(threads)
   const total = { checkedChanges: 0, checkedValues: 0, checkedAuthors: 0, uncheckedAuthors: 0 }
   let [finding, seen]: [PartResult['finding'], PartResult['chain']] = [null, undefined]
+  let badVersion: PartResult['finding'] = null
   try {
     // What a later part finds or throws can be a consequence of an earlier finding.
     for (const [at, part] of parts.entries()) {
@@ -57,7 +58,8 @@ export async function verify(
       signal?.throwIfAborted()
       for (const name of Object.keys(total) as (keyof typeof total)[]) total[name] += result.counts[name] ?? 0
       seen = result.chain ?? seen
-      finding = result.finding
+      badVersion ??= result.badVersion ?? null
+      finding = result.finding ?? (at === linkShares.length - 1 ? badVersion : null)
       if (finding !== null) break
     }
   } finally {

@@ -8,9 +8,7 @@ import { authorWord, candidatesInWord, unnamedPerson } from '../audit/authorWord
 import { int, parseStored } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { type AuthorEvidence, createAuthorEvidence, isPrompt, mayConcern } from './authorEvidence'
-import { type AuthoredChange, createAuthoredChanges, type TimedChange } from './authoredChanges'
-import { readGaps } from './chainActions'
-import { beforeAll } from './chainRows'
+import { type AuthoredChange, createAuthoredChanges } from './authoredChanges'
 import type { ChainFinding } from './findings'
 import type { EpochFacts } from './historyHead'
 
@@ -59,19 +57,14 @@ export async function verifyAuthors(
   for (const { id: epochId, epoch } of epochs) {
     if (!hasPages && !hasRow('audit_match WHERE epoch_id', epochId)) continue
     const history = createAuthoredChanges(statements, epochId)
-    const gaps = readGaps(statements, epochId)
-    // A change that was read again after a gap can combine the writes of several users.
-    const wasWatched = ({ isLive, revision }: TimedChange) =>
-      isLive && !gaps.some(({ from, to }) => from <= revision && revision <= to)
     const fail = ({ revision, key }: AuthoredChange, reason: string) => ({
       ...result,
       finding: { epoch, revision, toRevision: revision, key, reason },
     })
-    for (let read = history.after(beforeAll); read !== undefined; read = history.after(read.last)) {
-      const batch = read.changes
+    for (const { changes: batch, watchedMs } of history.batches()) {
       const pages = evidence.pageTimes(batch.flatMap(({ author }) => author?.pageId ?? []))
-      const watched = batch.filter(wasWatched)
-      const spans = writeSpans(watched, read.all.filter(wasWatched))
+      const watched = batch.filter(history.wasWatched)
+      const spans = writeSpans(watched, watchedMs)
       for (const change of batch) {
         const { author } = change
         if (author === null) continue
@@ -84,7 +77,8 @@ export async function verifyAuthors(
           change.isLive ? history.at(change.revision).some(fits) : history.sharesRevision(change)
         if (verdict !== 'altered') result[verdict]++
         else if (!canBeOfOther()) return fail(change, 'its author does not match the audit log')
-        if (author.word !== unnamedPerson && page && page.lastMs < (oldestNamed?.lastMs ?? Infinity)) oldestNamed = page
+        if (change.authorWord !== unnamedPerson && page && page.lastMs < (oldestNamed?.lastMs ?? Infinity))
+          oldestNamed = page
       }
       const doubtful = watched.filter((change) => isEdit(change) && isDoubtful(change, evidence))
       for (const [at, sole] of evidence.soleRequests(doubtful).entries()) {
@@ -105,15 +99,12 @@ export async function verifyAuthors(
 }
 
 /** When each change can have been written. Recording was up to date at any clearly earlier change. */
-function writeSpans(
-  changes: readonly AuthoredChange[],
-  watched: readonly TimedChange[],
-): Map<AuthoredChange, TimeSpan> {
+function writeSpans(changes: readonly AuthoredChange[], watchedMs: readonly number[]): Map<AuthoredChange, TimeSpan> {
   let earlier = -1
   return new Map(
     changes.map((change) => {
-      while ((watched[earlier + 1]?.atMs ?? Infinity) <= change.atMs - maxBacklogMs) earlier++
-      const fromMs = watched[earlier]?.atMs ?? change.atMs - maxDistanceMs
+      while ((watchedMs[earlier + 1] ?? Infinity) <= change.atMs - maxBacklogMs) earlier++
+      const fromMs = watchedMs[earlier] ?? change.atMs - maxDistanceMs
       return [change, widened({ fromMs, toMs: change.atMs }, maxSkewMs)]
     }),
   )
@@ -132,10 +123,10 @@ function checkAuthor(
     return 'altered'
   const positions = positionsOf(author)
   const certainty = certaintyCodes[author.certainty]
-  if (author.word === null || certainty === undefined || (positions.length > 1 && certainty !== 'oneOf'))
+  if (change.authorWord === null || certainty === undefined || (positions.length > 1 && certainty !== 'oneOf'))
     return 'altered'
-  const isAnonymized = author.word === unnamedPerson && change.significance === 'status'
-  const named = candidatesInWord(author.word)
+  const isAnonymized = change.authorWord === unnamedPerson && change.significance === 'status'
+  const named = candidatesInWord(change.authorWord)
   let isComplete = !isAnonymized
   for (const [at, [pageId, place]] of positions.entries()) {
     const requests = evidence.pageOf(pageId)

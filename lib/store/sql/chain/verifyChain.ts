@@ -1,8 +1,8 @@
 import { errorMessage } from '@/lib/core/errors'
 import { maxInt64, minBigInt } from '@/lib/core/int64'
-import { bytesPerChecksum, type ChainedChange, createLinkHasher, genesisHash } from '../../chain/linkHasher'
+import { bytesPerChecksum, createLinkHasher, genesisHash } from '../../chain/linkHasher'
 import { type LinkedRow, locateMismatch } from '../../chain/locateMismatch'
-import { type LinkKind, linkCodes, ORIGIN_WATCH } from '../../codes'
+import { type LinkKind, linkCodes } from '../../codes'
 import type { ClusterRef } from '../../store'
 import { blob, int, int64, lazy, type RowOf, textOrNull, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -23,6 +23,7 @@ import {
   rowsPerPage,
   withReadAhead,
 } from './chainRows'
+import { checkOrder } from './checkOrder'
 import {
   applyActionLink,
   applyRepairLink,
@@ -34,6 +35,7 @@ import {
 } from './findings'
 import { namesOf } from './formerNames'
 import type { HistoryHead } from './historyHead'
+import { createLinkScan, type ScannedLink } from './linkScan'
 
 /** Verification yields to the event loop after this many links, and after each page of changes. */
 const linksPerPage = 64
@@ -59,7 +61,10 @@ export interface ChainWalk {
   readonly cluster: ClusterRef
   readonly head: HistoryHead
   readonly signal: AbortSignal | undefined
-  readonly onChange: (change: ChainedChange) => void
+  /** Gets the number of changes that were hashed, and how many of them have a value. */
+  readonly onChanges: (changes: number, values: number) => void
+  /** Gets the first version that does not follow from its key's earlier changes. The walk continues. */
+  readonly onBadVersion: (finding: ChainFinding) => void
   readonly onLink: (hash: Buffer) => void
   readonly onRetention: (entry: RetentionEntry, replacedHeads: Buffer) => void
   readonly onPurge: (entry: PurgeEntry) => void
@@ -120,24 +125,16 @@ function broken(progress: EpochProgress | undefined, reason: string): ChainFindi
   return { epoch: 0, revision: 0n, toRevision: 0n, key: null, reason }
 }
 
-interface LinkToRead {
-  readonly seq: number
-  readonly through: ChainPosition
-  readonly kind: LinkKind
-  readonly count: number
-  /** Whether a later link states which changes it has. It can then lack some of a revision. */
-  readonly isAmended: boolean
-}
-
 type LinkWalker = ReturnType<typeof createLinkWalker>
 
 function createLinkWalker(statements: Statements, walk: ChainWalk) {
-  const { cluster, share, signal, onChange, onLink, onRetention, onPurge, onRepair } = walk
+  const { cluster, share, signal, onChanges, onLink, onRetention, onPurge, onRepair } = walk
   const purgedDigestOf = createPurgedDigests(statements, cluster.id)
   const clusterNames = namesOf(statements, cluster)
   const hasher = createLinkHasher()
   const rows = createChainRows(statements)
   const inOrder = withReadAhead(rows)
+  const scan = createLinkScan(statements, cluster.id, hasher, walk)
   let previous: Uint8Array = genesisHash
   /** The last position that links have covered. An `epoch` link resets it. */
   let position: ChainPosition = beforeAll
@@ -175,7 +172,6 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
     if (kind === undefined) return altered('has an unknown kind')
     if (checksums.byteLength % bytesPerChecksum !== 0) return altered('was altered: its checksums are truncated')
 
-    const from = progress.through
     hasher.begin(previous)
     let changes = 0
     /** If retention, a purge or a repair changed this link's rows, a later link stores their new hash. This is that hash. */
@@ -208,7 +204,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
     } else {
       if (kind === 'thinned') {
         const declared = retentionEntryFor(statements, cluster.id, { seq, body, hash, previous })
-        if (typeof declared === 'string') return findingAt(progress, from, declared, throughRevision)
+        if (typeof declared === 'string') return findingAt(progress, progress.through, declared, throughRevision)
         const { entry } = declared
         statedDigest = entry.left
         progress.pruning.prunedLinks.push({ from: declared.from, seq, by: declared.by, through: throughRevision })
@@ -222,14 +218,10 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
       isSkipped = seq <= share.after
       if (!isSkipped) {
         readLastTime()
-        const count = checksums.byteLength / bytesPerChecksum
-        const read = await readRows({ seq, through, kind, count, isAmended: statedDigest !== null }, progress)
-        if (read.finding !== null || signal?.aborted) return read.finding
-        changes = read.rows.length
-        const bounds = kind === 'late' ? { from: 0n, through: progress.through } : { from, through: throughRevision }
-        const mismatch = locateMismatch(checksums, read.rows, bounds)
-        if (mismatch !== null) return { epoch: progress.facts.epoch, ...mismatch }
-        if (read.disorder !== null) return read.disorder
+        const link = { seq, after: position, through, checksums, isAmended: statedDigest !== null }
+        const finding = await hashChanges(link, kind === 'late', progress)
+        if (finding !== null || signal?.aborted) return finding
+        changes = checksums.byteLength / bytesPerChecksum
       } else if (kind !== 'late' && checksums.byteLength > 0) skipRows(progress, through)
       if (kind !== 'late') {
         progress.through = throughRevision
@@ -256,14 +248,31 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
     return null
   }
 
-  /** Reads and hashes a link's changes. Stops at one more than `count`, which shows that a row was inserted. */
-  async function readRows({ seq, through, kind, count, isAmended }: LinkToRead, progress: EpochProgress) {
+  /** The scan only recognizes intact changes. If it does not, reading them as rows decides, and names the finding. */
+  async function hashChanges(link: ScannedLink, isLate: boolean, progress: EpochProgress) {
+    if (!isLate && (await scan.hashIfIntact(link, progress))) return null
+    hasher.begin(previous)
+    const read = await readRows(link, isLate, progress)
+    if (read.finding !== null || signal?.aborted) return read.finding
+    const bounds = isLate
+      ? { from: 0n, through: progress.through }
+      : { from: progress.through, through: link.through.revision }
+    const mismatch = locateMismatch(link.checksums, read.rows, bounds)
+    if (mismatch !== null) return { epoch: progress.facts.epoch, ...mismatch }
+    if (read.disorder === null && !isLate) await scan.skipThrough(link.through)
+    return read.disorder
+  }
+
+  /** Reads and hashes a link's changes. Stops at one more than it has checksums, which shows that a row was inserted. */
+  async function readRows(link: ScannedLink, isLate: boolean, progress: EpochProgress) {
+    const { seq, through, isAmended } = link
+    const count = link.checksums.byteLength / bytesPerChecksum
     const here = { epochId: progress.facts.id, seq }
     const read: LinkedRow[] = []
     let disorder: ChainFinding | null = null
-    let last = kind === 'late' ? beforeAll : position
+    let last = isLate ? beforeAll : link.after
     for (;;) {
-      const page = kind === 'late' ? rows.late(here, last) : inOrder(here, last, through)
+      const page = isLate ? rows.late(here, last) : inOrder(here, last, through)
       for (const row of page) {
         const before = last
         last = positionOf(row)
@@ -273,8 +282,8 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
           const change = rows.read(row, cluster.id)
           const checksum = hasher.add(change)
           read.push({ checksum, revision, ordinal: last.ordinal, key: change.key })
-          onChange(change)
-          const fault = kind === 'late' ? null : checkOrder(before, change, progress, isAmended)
+          onChanges(1, change.value === null ? 0 : 1)
+          const fault = isLate ? null : checkOrder(before, change, progress, isAmended)
           if (fault !== null) disorder ??= { ...place, reason: fault }
         } catch (error) {
           if (!isCorruption(error)) throw error
@@ -297,21 +306,4 @@ function corruptionReason(error: unknown): string {
 
 function kindCovers(kind: LinkKind | undefined): boolean {
   return kind === 'append' || kind === 'resync' || kind === 'adopted' || kind === 'thinned'
-}
-
-/** Checks that the watched changes of a revision are numbered from 0 without holes, and that times never decrease. */
-function checkOrder(
-  before: ChainPosition,
-  change: ChainedChange,
-  progress: EpochProgress,
-  isAmended: boolean,
-): string | null {
-  const expected = change.revision === before.revision ? before.ordinal + 1 : 0
-  progress.firstRevision ??= change.revision
-  const floor = progress.lastMs
-  progress.lastMs = change.atMs
-  if (!isAmended && change.origin === ORIGIN_WATCH && change.ordinal !== expected) {
-    return `change ${expected} of this revision is missing: the next change is ${change.ordinal}`
-  }
-  return floor !== null && change.atMs < floor ? 'its timestamp is earlier than that of the previous revision' : null
 }

@@ -12,7 +12,6 @@ import { verifyAuthors } from './verifyAuthors'
 import { verifyBlocks } from './verifyBlocks'
 import { type LinkShare, verifyChain } from './verifyChain'
 import { verifyEndedKeys } from './verifyEndedKeys'
-import { verifyVersions } from './verifyVersions'
 
 /** A part of a verification that needs no other, so that it can run in its own thread. */
 export interface VerifiedPart {
@@ -25,19 +24,18 @@ export interface VerifiedPart {
 
 export interface PartRun {
   readonly signal: AbortSignal
-  /** Gets the work since its last call. A change counts as 1 over all parts. */
+  /** Gets the number of changes that were hashed since its last call. */
   readonly advance: (work: number) => void
 }
 
 export interface PartResult {
   readonly finding: ChainFinding | null
+  /** It counts only if all links are intact, because an altered link explains it better. */
+  readonly badVersion?: ChainFinding | null
   readonly counts: Partial<Record<'checkedChanges' | 'checkedValues' | 'checkedAuthors' | 'uncheckedAuthors', number>>
   /** What the part has seen up to its end or its finding. */
   readonly chain?: Awaited<ReturnType<typeof checkLinks>>['chain']
 }
-
-/** About how the time is divided. Many histories have no authors, and a large one checks them at the same time. */
-const work = { chain: 0.82, versions: 0.18 }
 
 /** Reads one snapshot on its own connection, so that concurrent writes and retention do not affect it. */
 export async function inSnapshot<T>(path: string, cluster: ClusterRef, read: (statements: Statements) => Promise<T>) {
@@ -68,6 +66,7 @@ async function checkLinks(
   { signal, advance }: PartRun,
 ) {
   const counts = { checkedChanges: 0, checkedValues: 0 }
+  let badVersion = null as ChainFinding | null
   let isKnown = false
   let hasLostHeads = false
   let purged = null as { changes: number; lastMs: number } | null
@@ -78,10 +77,13 @@ async function checkLinks(
     head,
     share,
     signal,
-    onChange: (change) => {
-      counts.checkedChanges++
-      advance(work.chain)
-      if (change.value !== null) counts.checkedValues++
+    onChanges: (changes, values) => {
+      counts.checkedChanges += changes
+      counts.checkedValues += values
+      advance(changes)
+    },
+    onBadVersion: (found) => {
+      badVersion ??= found
     },
     onPurge: ({ changes, atMs }) => {
       purged = { changes: (purged?.changes ?? 0) + changes, lastMs: atMs }
@@ -113,21 +115,18 @@ async function checkLinks(
     holdsKnownHead: knownHead === undefined ? null : isKnown,
     ...(hasLostHeads && !isKnown ? { mayBePruned: true } : {}),
   }
-  return { finding, counts, chain }
+  return { finding, badVersion, counts, chain }
 }
 
 async function checkRows(
   statements: Statements,
   cluster: ClusterRef,
   epochs: readonly EpochFacts[],
-  { signal, advance }: PartRun,
+  { signal }: PartRun,
 ): Promise<ChainFinding | null> {
   let finding: ChainFinding | null = null
   for (const epoch of epochs) {
-    finding ??=
-      aboveCursor(statements, epoch) ??
-      (await verifyVersions(statements, cluster, epoch, signal, () => advance(work.versions))) ??
-      (await verifyBlocks(statements, epoch, signal))
+    finding ??= aboveCursor(statements, epoch) ?? (await verifyBlocks(statements, epoch, signal))
   }
   return finding ?? verifyEndedKeys(statements, cluster, epochs, signal)
 }

@@ -1,5 +1,5 @@
 import { AppError } from '@/lib/core/errors'
-import { decodeValue, hashOf } from '../../value/encoding'
+import { decodeValue, hashOf, lengthInHash } from '../../value/encoding'
 import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Select, Statements } from '../engine/statements'
 import { isCorruption } from '../isCorruption'
@@ -16,7 +16,7 @@ export type ValueReader = ReturnType<typeof createValueReader>
 
 const fetchLimit = 10_000
 /** Larger rows are not prefetched, because thousands would exhaust memory and a round trip matters less for them. */
-const fetchedBytes = 8 * 1024
+export const fetchedBytes = 8 * 1024
 
 const valueColumns = { id: int, hash: int64, encoding: int, baseId: int.orNull, aidId: int.orNull, bytes: blob }
 type ValueRecord = RowOf<typeof valueColumns>
@@ -140,7 +140,7 @@ const sourcesOf = ({ baseId, aidId }: ValueRecord): number[] => [baseId, aidId].
 function decodeRecord(record: ValueRecord, decoded: ReadonlyMap<number, StoredValue>): StoredValue {
   const base = record.baseId === null ? null : (decoded.get(record.baseId) ?? null)
   const aid = record.aidId === null ? null : (decoded.get(record.aidId) ?? null)
-  const length = Number(BigInt.asUintN(63, record.hash) >> 32n)
+  const length = lengthInHash(record.hash)
   let raw: Uint8Array
   try {
     raw = decodeValue(record.encoding, record.bytes, length, { base: base?.raw ?? null, aid: aid?.raw ?? null })
