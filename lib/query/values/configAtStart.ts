@@ -14,10 +14,12 @@ import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 
 /** Determines which version of each ConfigMap and Secret was current when a Pod's containers started. */
 
-/** The number of versions read per ConfigMap or Secret. The result is unknown for containers older than these. */
+/** Most containers started with one of the newest versions, so these are read once for all of them. */
+const newestVersions = 20
+/** The newest version at a time is the wanted one, unless its time is an estimate. */
+const versionsAtTime = 2
+/** The limit of a search through versions whose times are estimates, or that changed no content. */
 const versionLimit = 500
-/** Most containers started with one of the newest versions, so only this many are read at first. */
-const firstVersions = 20
 
 /** Lists the ConfigMaps and Secrets that a Pod uses. `prefix` is the part of this cluster's keys before `pods/`. */
 export async function configItemsOf(
@@ -45,8 +47,8 @@ async function itemOf(use: ConfigUse, pod: ValueRow, prefix: string, versions: C
   const precedesStart = ({ atMs, atSource, revision, writtenBetween }: ChangeRow) =>
     atMs <= startedMs &&
     (atSource !== 'bound' || revision < pod.revision || (writtenBetween?.toMs ?? Infinity) <= startedMs)
-  const rows = await versions.of(key, precedesStart)
-  const [current, atStart] = [rows[0], rows.find(precedesStart)]
+  const current = await versions.find(key, () => true)
+  const atStart = await versions.find(key, precedesStart, startedMs)
   const existing = current === undefined || current.op === 'delete' ? null : current
   return {
     namespace,
@@ -78,7 +80,7 @@ async function stalenessOf(
   const from = `Inferred from timestamps: revision ${atStart.revision}${derived} was the latest when the container started`
   if (atStart.revision === current.revision) return { stale: false, reason: `${from}, and still is.` }
   if (use.way === 'imagePullSecrets') return { stale: false, reason: `${from}; it is only used to pull the image.` }
-  const [old, now] = (await versions.isOnlyRewritten(atStart, current))
+  const [old, now] = (await versions.isOnlyRewrittenSince(atStart))
     ? []
     : [await versions.content(atStart, use.keys), await versions.content(current, use.keys)]
   if (old !== undefined && now !== undefined && old !== now && mayBeEqual(old, now))
@@ -112,30 +114,35 @@ export class ConfigVersions {
     this.#point = point
   }
 
-  /** Returns the versions of a key up to the requested revision, newest first, and back to one that `isOldEnough`. */
-  async of(key: string, isOldEnough: (row: ChangeRow) => boolean): Promise<ChangeRow[]> {
-    const rows = await this.#newest(key, firstVersions)
-    return rows.length < firstVersions || rows.some(isOldEnough) ? rows : this.#newest(key, versionLimit)
+  /** Returns the newest version that matches, up to the requested revision. No version after `toMs` may match. */
+  async find(key: string, matches: (row: ChangeRow) => boolean, toMs?: number): Promise<ChangeRow | undefined> {
+    const reads = [{ limit: newestVersions }, ...(toMs === undefined ? [] : [{ limit: versionsAtTime, toMs }])]
+    for (const read of [...reads, { limit: versionLimit, toMs }]) {
+      const rows = await this.#newest(key, read)
+      const found = rows.find(matches)
+      if (found !== undefined || rows.length < read.limit) return found
+    }
+    return undefined
   }
 
-  #newest(key: string, limit: number): Promise<ChangeRow[]> {
-    const cached = this.#rows.get(`${limit} ${key}`)
-    if (cached !== undefined) return cached
+  #newest(key: string, { limit, toMs }: { limit: number; toMs?: number | undefined }): Promise<ChangeRow[]> {
     const { epoch, revision } = this.#point
-    const rows = this.#scope.reader.changes(
-      this.#cluster,
-      { key: Buffer.from(key), epoch, toRevision: revision, orUnobserved: true },
-      { order: 'desc', limit, after: null, withoutSummaries: true },
+    return this.#rows.getOrInsertComputed(`${limit} ${toMs} ${key}`, () =>
+      this.#scope.reader.changes(
+        this.#cluster,
+        { key: Buffer.from(key), epoch, toRevision: revision, orUnobserved: true, ...(toMs !== undefined && { toMs }) },
+        { order: 'desc', limit, after: null, withoutSummaries: true },
+      ),
     )
-    this.#rows.set(`${limit} ${key}`, rows)
-    return rows
   }
 
-  /** Whether the writes between two versions changed only metadata, or re-encrypted the same content. */
-  async isOnlyRewritten(from: ChangeRow, to: ChangeRow): Promise<boolean> {
-    const rows = await this.of(Buffer.from(to.key).toString(), ({ revision }) => revision <= from.revision)
-    const since = rows.filter(({ revision }) => revision > from.revision && revision <= to.revision)
-    return since.every((row) => row.op === 'update' && typeAsEdit(row) !== 'spec')
+  /** Whether the writes since a version changed only metadata, or re-encrypted the same content. */
+  async isOnlyRewrittenSince({ key, revision }: ChangeRow): Promise<boolean> {
+    const found = await this.find(
+      Buffer.from(key).toString(),
+      (row) => row.revision <= revision || row.op !== 'update' || typeAsEdit(row) === 'spec',
+    )
+    return found !== undefined && found.revision <= revision
   }
 
   /** Returns a comparable string for the given entries, or for all if `keys` is null. Metadata is ignored. */

@@ -98,6 +98,21 @@ describe('podConfig', () => {
       { revisionAtStart: '2', currentRevision: '4', stale: true },
     ],
     [
+      'finds the version at the start behind hundreds of later ones',
+      [
+        ['config', configMap('slow')],
+        ['config', configMap('fast')],
+        ['pod', pod(3)],
+        ...Array.from({ length: 600 }, (_, at): Step => ['config', configMap(`mode ${at}`)]),
+      ],
+      { revisionAtStart: '2', currentRevision: '603', stale: true },
+    ],
+    [
+      'knows no version for a container that is older than all of many',
+      [['pod', pod(1)], ...Array.from({ length: 30 }, (_, at): Step => ['config', configMap(`mode ${at}`)])],
+      { revisionAtStart: null, currentRevision: '31', stale: null },
+    ],
+    [
       'reports an unchanged ConfigMap as current',
       [
         ['config', configMap('slow')],
