@@ -153,13 +153,17 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
         const rows = statements
           .select({
             ...keyColumns,
-            isLive: flag(`coalesce((SELECT op <> ${OP_DELETE} FROM change ${dialect.indexedBy('change_key')}
-                WHERE key_id = id AND epoch_id = ? ORDER BY revision DESC LIMIT 1), false) AS lives`),
+            // Most matches are deleted keys. The index of live keys saves reading their rows and their last changes.
+            isLive: flag(`CASE WHEN id NOT IN (SELECT id FROM key ${dialect.indexedBy('key_live')}
+                WHERE ended_epoch_id IS NULL AND ${batch.sql}) THEN false
+              ELSE coalesce((SELECT op <> ${OP_DELETE} FROM change ${dialect.indexedBy('change_key')}
+                WHERE key_id = id AND epoch_id = ? ORDER BY revision DESC LIMIT 1), false) END AS lives`),
           })
           .from(`(SELECT *, ${folded} AS text FROM key
                    WHERE ${batch.sql} ${ofNamespaces(namespaces)}) AS k
              WHERE ${wanted.join(' AND ')} ORDER BY lives DESC, length(key) LIMIT ${maxMatchesPerBatch}`)
           .all(
+            ...batch.values,
             epoch.id,
             ...batch.values,
             ...terms.flatMap(({ text, bytes }) => [Buffer.from(text), ...(bytes ? [bytes] : [])]),
