@@ -5,10 +5,9 @@ import { isCorruption } from '../isCorruption'
 import { beforeAll, type ChainPosition, isAfter, rowsPerPage } from './chainRows'
 import { ChangePage, field } from './changePage'
 import { checkOrder } from './checkOrder'
-import type { EpochProgress } from './findings'
+import type { ChainFinding, EpochProgress } from './findings'
 import type { EpochFacts } from './historyHead'
 import { createPageChanges } from './pageChanges'
-import type { ChainWalk } from './verifyChain'
 import { createVersionCheck } from './versionCheck'
 
 /**
@@ -26,11 +25,19 @@ export interface ScannedLink {
   readonly isAmended: boolean
 }
 
+export interface ScanRun {
+  readonly signal: AbortSignal | undefined
+  /** Gets the number of changes that were hashed, and how many of them have a value. */
+  readonly onChanges: (changes: number, values: number) => void
+  /** Gets each page's first version that does not follow from its key's earlier changes. The scan continues. */
+  readonly onBadVersion: (finding: ChainFinding) => void
+}
+
 export function createLinkScan(
   statements: Statements,
   clusterId: number,
   hasher: LinkHasher,
-  { signal, onChanges, onBadVersion }: Pick<ChainWalk, 'signal' | 'onChanges' | 'onBadVersion'>,
+  { signal, onChanges, onBadVersion }: ScanRun,
 ) {
   const rows = createPositionScan(statements, clusterId, onBadVersion)
   const { page } = rows
@@ -92,7 +99,7 @@ const compactPosition = ({ revision, ordinal }: ChainPosition): CompactPosition 
 })
 
 /** Loads one page after the other. A page serves many links, because in a quiet cluster each has few changes. */
-function createPositionScan(statements: Statements, clusterId: number, onBadVersion: ChainWalk['onBadVersion']) {
+function createPositionScan(statements: Statements, clusterId: number, onBadVersion: ScanRun['onBadVersion']) {
   const page = new ChangePage(statements)
   const changes = createPageChanges(statements, clusterId, page)
   let scanned: { readonly epoch: EpochFacts; readonly checkVersions: ReturnType<typeof createVersionCheck> } | null =

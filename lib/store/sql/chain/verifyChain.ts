@@ -35,7 +35,7 @@ import {
 } from './findings'
 import { namesOf } from './formerNames'
 import type { HistoryHead } from './historyHead'
-import { createLinkScan, type ScannedLink } from './linkScan'
+import { createLinkScan, type ScannedLink, type ScanRun } from './linkScan'
 
 /** Verification yields to the event loop after this many links, and after each page of changes. */
 const linksPerPage = 64
@@ -55,16 +55,11 @@ export interface LinkShare {
   readonly through: number
 }
 
-export interface ChainWalk {
+export interface ChainWalk extends ScanRun {
   /** The changes of earlier links are taken as they are, and later links are not read. */
   readonly share: LinkShare
   readonly cluster: ClusterRef
   readonly head: HistoryHead
-  readonly signal: AbortSignal | undefined
-  /** Gets the number of changes that were hashed, and how many of them have a value. */
-  readonly onChanges: (changes: number, values: number) => void
-  /** Gets the first version that does not follow from its key's earlier changes. The walk continues. */
-  readonly onBadVersion: (finding: ChainFinding) => void
   readonly onLink: (hash: Buffer) => void
   readonly onRetention: (entry: RetentionEntry, replacedHeads: Buffer) => void
   readonly onPurge: (entry: PurgeEntry) => void
