@@ -81,6 +81,13 @@ it('names the revisions instead of a value or a rollback, and answers for the ot
   })
 })
 
+it('finds each value that a key can have had, and marks the match', async () => {
+  for (const day of ['monday', 'tuesday', 'wednesday'])
+    expect((await get(`keys?q=${day}&at=${during}`)).items).toMatchObject([{ match: day, uncertain: true }])
+  expect((await get(`keys?q=ten&at=${during}`)).items[0]).not.toHaveProperty('uncertain')
+  expect((await get('keys?q=tuesday')).items).toEqual([])
+})
+
 it('has both changes in a comparison and in the export of a range within the stop', async () => {
   const range = ['--from', during, '--to', new Date(Date.parse(during) + 500).toISOString()]
   expect(await cli('compare', '/app/', ...range)).toMatchObject({

@@ -4,7 +4,9 @@ import { useState } from 'react'
 import { isNotCovered } from '@/app/_client/apiProblem'
 import { useCluster } from '@/app/_client/queries'
 import { serverNowMs } from '@/app/_client/serverClock'
+import { useUrlParam } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
+import { SearchField } from '@/app/_ui/SearchField'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import type { Sort } from '@/app/_ui/table'
 import type { KeyName } from '@/lib/contract'
@@ -15,6 +17,7 @@ import { nearestRecordedPoint, pointInTimePhrase } from './pointInTime'
 import type { TreeRow } from './prepareTree'
 import type { SelectedPoint } from './useSelectedPoint'
 import type { useTree } from './useTree'
+import { ValueSearch } from './ValueSearch'
 
 export interface KeyTreePanelProps {
   readonly cluster: string
@@ -30,9 +33,15 @@ export interface KeyTreePanelProps {
 export function KeyTreePanel(props: KeyTreePanelProps) {
   const { cluster, shown, tree, prefix, onPrefix } = props
   const [active, setActive] = useState<TreeRow | null>(null)
+  const [typed, setTyped] = useUrlParam('q')
+  const text = typed?.trim() ?? ''
   const base = tree.root.data?.base.prefix ?? prefix
-  const state =
+  const search = { cluster, at: shown.at, prefix, text }
+  const insteadOfTree =
     useNotRecordedState(cluster, shown, tree.root.error) ??
+    (text === '' ? null : (
+      <ValueSearch key={JSON.stringify(search)} {...search} selected={props.selected} onSelect={props.onSelect} />
+    )) ??
     queryState(tree.root, {
       failed: 'The keys could not be loaded',
       isEmpty: tree.rows.length === 0,
@@ -50,13 +59,23 @@ export function KeyTreePanel(props: KeyTreePanelProps) {
       className="keys-panel"
       title="Keyspace"
       {...(base === '' ? {} : { note: <span className="mono">{base}</span> })}
-      actions={<PrefixField prefix={prefix} onPrefix={onPrefix} />}
+      actions={
+        <>
+          <SearchField
+            label="Search the values"
+            placeholder="Search values"
+            value={typed ?? ''}
+            onChange={(next) => setTyped(next === '' ? null : next, 'replace')}
+          />
+          <PrefixField prefix={prefix} onPrefix={onPrefix} />
+        </>
+      }
       flush
-      {...(state === null
+      {...(insteadOfTree === null
         ? { foot: <BranchActions cluster={cluster} row={active} prefix={prefix} at={shown.at} onPrefix={onPrefix} /> }
         : {})}
     >
-      {state ?? (
+      {insteadOfTree ?? (
         <KeyTree
           rows={tree.rows}
           stale={tree.stale}

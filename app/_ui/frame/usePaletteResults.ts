@@ -11,6 +11,7 @@ import { ruleTitle } from '@/lib/format/ruleTitle'
 import { exactMatchFirst, groupResults, namedFirst, type PaletteGroup, type PaletteItem } from './groupResults'
 import { findPages } from './pageIndex'
 
+const MAX_VALUE_SEARCHES = 5
 const MAX_RULES = 8
 
 /** The command palette's results. Screens and rules are matched with `text`. The server gets `debouncedText`. */
@@ -62,6 +63,16 @@ export function usePaletteResults(
     note: several ? 'of all clusters' : 'author, key or what changed',
     href: several ? allHistoryHref({ q: debouncedText }) : screenHref(first, 'history', { q: debouncedText }),
   }
+  // The values of each cluster are searched by themselves.
+  const inValues = (several ? clusters.slice(0, MAX_VALUE_SEARCHES).map(({ name }) => name) : [first]).map(
+    (name): PaletteItem => ({
+      id: `values ${name}`,
+      icon: 'keys',
+      label: `Keys that hold “${debouncedText}” now`,
+      note: several ? name : 'in their values',
+      href: screenHref(name, 'keys', { q: debouncedText }),
+    }),
+  )
   const groups: readonly PaletteGroup[] = [
     ...live,
     goTo,
@@ -85,6 +96,7 @@ export function usePaletteResults(
     gone,
     events,
     { heading: 'Search history', items: [inHistory] },
+    { heading: 'Search values', items: inValues },
   ]
   return { groups: namedFirst(groups, text), isSearching }
 }

@@ -8,14 +8,15 @@ import { chosenCluster } from '../chosenCluster'
 import { chosenOperation } from '../chosenOperation'
 import { diffWithoutManagedFields, latestChangeRange } from '../commands/diff'
 import { readClusterStatus } from '../commands/status'
+import { firstKeys } from '../keyPages'
 import { withoutManagedFields } from '../managedFields'
 import { chosenKey } from '../objectKey'
-import type { Source } from '../source/source'
+import type { ReportingSource } from '../source/reportCaveats'
 import { fits } from './boundedJson'
 
 /** One call of a tool. */
 export interface Call {
-  readonly source: Source
+  readonly source: ReportingSource
   /** The caveats so far. They go with the result, or with the error. */
   readonly caveats: string[]
 }
@@ -278,6 +279,23 @@ export const tools: Readonly<Record<string, Tool>> = {
       // These fields are dropped, because the unified diff has the same information.
       const repeated = { before: undefined, after: undefined, changes: undefined }
       return { ...response, ...repeated, ...(await diffWithoutManagedFields(response)) }
+    },
+  ),
+  keys: tool(
+    'List the keys that exist now or existed in the past. With q, find those whose value has a text, such as an address or an image, each with the line that matched. It covers plain keys and Kubernetes objects. To find when a text was written, use changes.',
+    {
+      cluster,
+      prefix: text('The start of the etcd key, such as /registry/configmaps/.'),
+      q: text('Text to search for in the values.'),
+      at: point('The point in time (default now)'),
+      ...paging,
+    },
+    async ({ limit: maxItems, ...input }, call) => {
+      const query = { ...input, cluster: await nameOf(call, input.cluster) }
+      return page(call, maxItems, async (limit) => {
+        const { first, ...found } = await firstKeys(call.source, query, limit)
+        return { ...first, ...found }
+      })
     },
   ),
   value: tool(

@@ -167,6 +167,13 @@ export const keysQuery = z.object({
   prefix: z.string().max(2000).default(''),
   prefixBase64: z.string().max(3000).optional().describe('Use instead of prefix if the prefix is not valid UTF-8.'),
   at: atParam.default('now'),
+  q: z
+    .string()
+    .trim()
+    .min(1)
+    .max(200)
+    .optional()
+    .describe('Lists only the keys whose value has this text. A page can be short or empty without being the last.'),
   delimiter: z.string().length(1).optional(),
   descend: z
     .enum(['true', 'false'])
@@ -196,6 +203,7 @@ export const keyItem = z.union([
       .optional()
       .describe('True if retention removed the version at this time. The other fields describe an earlier version.'),
     uncertain,
+    match: z.string().optional().describe('With `q`, the first line of the value that matches, after its path.'),
     sha256: z.string().optional().describe('The hash of the value in hex, unless it is redacted.'),
     fingerprint: z.string().optional().describe('The keyed hash of a redacted value in hex.'),
     fingerprintKey: z.string().optional().describe('Identifies the key of that hash.'),
@@ -211,6 +219,7 @@ export const keyItem = z.union([
 export type KeyItem = z.infer<typeof keyItem>
 export const keysResponse = pageOf(keyItem).extend({
   meant,
+  searched: z.number().int().optional().describe('With `q`, the number of keys that this page covers.'),
   descendedTo: z.string().optional().describe('The prefix that was listed, if `descend` chose a deeper one.'),
 })
 

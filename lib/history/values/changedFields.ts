@@ -63,21 +63,31 @@ export function fieldsBetween([previous, current]: Versions, change: ChangeRow, 
   }
 }
 
-function contentOf(row: ValueRow | null): { value: unknown; note: string | null } {
+interface Content {
+  readonly value: unknown
+  readonly note: string | null
+  /** Set if `value` only stands for the real one. */
+  readonly unreadable?: 'redacted' | 'binary'
+}
+
+/** A version as changes compare it and searches read it. */
+export function contentOf(row: ValueRow | null): Content {
   if (row === null || row.op === 'delete') return { value: undefined, note: null }
   if (row.value === null) {
     const data = redactedEntries(row)
     const value = data === null ? redactedText(row).trimEnd() : { ...secretMetadataOf(row), data }
-    return { value, note: 'The value is redacted.' }
+    return { value, note: 'The value is redacted.', unreadable: 'redacted' }
   }
   const { encoding, object, text, note } = presentValue(row.key, row.value, row.revision)
   // An earlier etcdscope release may have stored a Secret unredacted if it was outside the known key prefixes.
   if (encoding === 'kubernetes' && isJsonObject(object) && isSecretType(object))
-    return { value: 'redacted', note: 'The value is redacted.' }
+    return { value: 'redacted', note: 'The value is redacted.', unreadable: 'redacted' }
   if (encoding === 'kubernetes' && isJsonObject(object)) {
     // `managedFields` and `resourceVersion` are left out, because they change with every write.
     const value = withoutField(withoutField(object, ['metadata', 'managedFields']), ['metadata', 'resourceVersion'])
     return { value, note }
   }
-  return { value: object ?? text ?? { base64: Buffer.from(row.value).toString('base64') }, note }
+  const value = object ?? text
+  if (value !== undefined) return { value, note }
+  return { value: { base64: Buffer.from(row.value).toString('base64') }, note, unreadable: 'binary' }
 }

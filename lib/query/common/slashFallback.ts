@@ -64,5 +64,7 @@ function noResult(error: unknown): null {
 }
 
 function isEmpty(response: object): boolean {
+  // A search that has found keys under its prefix has the right prefix, even if none of them matches.
+  if ('searched' in response && response.searched !== 0) return false
   return 'items' in response && Array.isArray(response.items) && response.items.length === 0
 }

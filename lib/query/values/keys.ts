@@ -3,6 +3,7 @@ import { z } from 'zod'
 import type { AnswerOf, InputOf, KeyItem } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { keyFieldsOf, keyOf, prefixOf, prefixRange, textOfBytes } from '../../core/text/keyBytes'
+import { addCaveat } from '../../history/common/caveats'
 import { withoutGapsBelow } from '../../history/common/coverage'
 import { digits, pageFrom, readCursor, writeCursor } from '../../history/common/pageCursor'
 import { readInBatches } from '../../history/common/readInBatches'
@@ -12,6 +13,7 @@ import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import { tagOfCheck } from '../../kubernetes/redact/fingerprintKey'
 import { keysUnder } from '../caveats/askedKeys'
 import { readsKeysAt } from '../caveats/reads'
+import { searchValues, valuesPerSearch } from './searchValues'
 import { type ListedRow, withUncertainRows } from './uncertainRows'
 
 /** The maximum number of single-child levels, such as `/` and `/registry/`, that are skipped. */
@@ -20,8 +22,13 @@ const maxDescent = 6
 /** The cursor pins the revision, so that the pages of `at=now` stay consistent during writes. */
 const cursorShape = z.tuple([z.number().int().min(0), digits, z.string().regex(/^[A-Za-z0-9_-]*$/), digits.nullable()])
 
-/** Lists the keys under a prefix at a point in history, in key order. A delimiter groups them into branches. */
+/**
+ * Lists the keys under a prefix at a point in history, in key order. A delimiter groups them into branches, and `q`
+ * selects them by their values.
+ */
 export async function keys(scope: Scope, input: InputOf<'keys'>): Promise<AnswerOf<'keys'>> {
+  if (input.q !== undefined && input.delimiter !== undefined)
+    throw badRequest('delimiter', 'delimiter cannot be used with q, because a search lists keys at every level.')
   const descendedTo = input.descend === 'true' && input.cursor === undefined ? await onlyBranchOf(scope, input) : null
   if (descendedTo === null) return keysBelow(scope, input)
   return { ...(await keysBelow(scope, { ...input, prefix: descendedTo, prefixBase64: undefined })), descendedTo }
@@ -64,7 +71,14 @@ async function keysBelow(scope: Scope, input: InputOf<'keys'>): Promise<AnswerOf
     : await resolveCoveredPoint(scope, known, input.at, { epoch: input.epoch, range: prefixRange(prefix) })
   await readsKeysAt(scope, cluster, keysUnder(input), [{ ...resolved, at: input.at }])
   const point = { ...latestOf(resolved), ...(cursor?.[3] != null && { uncertainFrom: BigInt(cursor[3]) }) }
-  const page = { limit: input.limit + 1, afterKey: cursor ? new Uint8Array(Buffer.from(cursor[2], 'base64url')) : null }
+  const afterKey = cursor ? new Uint8Array(Buffer.from(cursor[2], 'base64url')) : null
+  // The cursor belongs to the prefix with a corrected slash, which is tried next.
+  if (afterKey !== null && Buffer.compare(afterKey, prefix) < 0) return { items: [], nextCursor: null }
+  const page = {
+    limit: (input.q === undefined ? input.limit : valuesPerSearch) + 1,
+    afterKey,
+    withUnknown: input.q !== undefined,
+  }
   const delimiter = input.delimiter === undefined ? null : delimiterByte(input.delimiter)
   const stored: ListedRow[] =
     delimiter === null
@@ -81,7 +95,7 @@ async function keysBelow(scope: Scope, input: InputOf<'keys'>): Promise<AnswerOf
           { prefix, delimiter, ...page },
           stored,
         )
-  const found = pageFrom(rows, input.limit, keyItemOf, (row) => {
+  const cursorOf = (row: ListedRow) => {
     const last = 'prefix' in row ? row.prefix : row.key
     return writeCursor(kind, [
       epoch,
@@ -89,7 +103,28 @@ async function keysBelow(scope: Scope, input: InputOf<'keys'>): Promise<AnswerOf
       Buffer.from(last).toString('base64url'),
       fromRevision?.toString() ?? null,
     ])
-  })
+  }
+  async function searchedPage(text: string): Promise<AnswerOf<'keys'>> {
+    const candidates = rows.flatMap((row) => ('prefix' in row ? [] : row))
+    const { hits, searched } = await searchValues(scope, cluster, candidates, {
+      ...point,
+      text,
+      maxHits: input.limit + 1,
+    })
+    const { items, nextCursor } = pageFrom(
+      hits,
+      input.limit,
+      (hit) => ({ ...keyItemOf(hit), match: hit.match }),
+      cursorOf,
+    )
+    if (nextCursor !== null)
+      return { items, nextCursor, searched: 1 + candidates.findIndex(({ key }) => key === hits[input.limit - 1]?.key) }
+    const stoppedAt = searched < candidates.length ? candidates[searched - 1] : undefined
+    if (stoppedAt !== undefined)
+      addCaveat(scope, 'limit', 'The search stopped before the last key. The next page continues it.')
+    return { items, nextCursor: stoppedAt === undefined ? null : cursorOf(stoppedAt), searched }
+  }
+  const found = input.q === undefined ? pageFrom(rows, input.limit, keyItemOf, cursorOf) : await searchedPage(input.q)
   let firstKey: Promise<number | null> | undefined
   async function firstKeyTag() {
     firstKey ??= scope.reader.firstFingerprintKey()

@@ -71,6 +71,7 @@ const toolInputsOf = ({ from, to, configMap, deployment }: Cases) => ({
   explain: [{ key: deployment }],
   changes: [{}, { user: 'ada' }, { q: 'zzyzx' }],
   diff: [{ key: configMap }],
+  keys: [{}, { prefix: '/registry/configmaps/', q: 'zzyzx' }],
   value: [{ key: configMap }],
 })
 

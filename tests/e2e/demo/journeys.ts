@@ -188,6 +188,16 @@ describe('a user, within three clicks,', () => {
     await done()
   })
 
+  it('finds the keys that hold a text, and sees what was not searched', async () => {
+    const { page, click, search, done } = await visit('/c/demo/overview')
+    await search(`name: ${changed.demo}`)
+    await click(page.getByRole('option', { name: /^Keys that hold/ }))
+    await click(page.getByRole('row').filter({ hasText: `metadata.name: ${changed.demo}` }))
+    await page.getByRole('complementary').getByText('kind: ConfigMap').waitFor()
+    await page.getByText(/Redacted values and fields/).waitFor()
+    await done()
+  })
+
   it('finds a change by name across all clusters', async () => {
     const { page, click, search, done } = await visit()
     await search(changed.recorded)

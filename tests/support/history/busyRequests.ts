@@ -114,7 +114,7 @@ export async function busyRequests(get, { withPairs = true } = {}) {
       prefix: '/registry/pods/',
     }),
     '/ledger': inRanges({}, { by: 'key' }, { by: 'manager' }),
-    '/keys': [{}, { prefix: '/registry/pods/' }, { prefix: '/registry/events/shop/', at: 'hourAgo' }],
+    '/keys': [{}, { prefix: '/registry/pods/' }, { prefix: '/registry/events/shop/', at: 'hourAgo' }, { q: 'zzyzx' }],
     '/value': [...keys(), ...keys({ at: 'hourAgo' })],
     '/history': keys(),
     '/diff': keys({ from: 'earlyRevision' }),

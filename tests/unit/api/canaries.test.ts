@@ -150,5 +150,6 @@ it('never leaks a secret to stored values, database files, responses or exports,
   for (const one of canaries) {
     const found = await (await callRoute('changes', { q: one })).json()
     expect(found.items).toEqual([])
+    expect((await (await callRoute('keys', { q: one })).json()).items).toEqual([])
   }
 })

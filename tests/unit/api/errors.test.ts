@@ -98,6 +98,8 @@ describe('an invalid request', () => {
     ['keys', { delimiter: '//' }, 'delimiter'],
     ['keys', { delimiter: 'ä' }, 'delimiter'],
     ['keys', { at: 'soon' }, 'at'],
+    ['keys', { q: ' ' }, 'q'],
+    ['keys', { q: 'a', delimiter: '/' }, 'delimiter'],
     ['keys', { epoch: '9' }, 'epoch'],
     ['value', {}, 'key'],
     ['value', { key: '' }, 'key'],

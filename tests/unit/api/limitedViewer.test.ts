@@ -121,6 +121,7 @@ const queries: Partial<Record<EndpointName, Record<string, string>[]>> = {
   report: [{ format: 'markdown' }],
   search: [{ q: 'web' }, { q: 'leader' }],
   searchClusters: [{ q: 'web' }, { q: 'leader' }],
+  keys: [{}, { q: 'a' }],
   value: [{ key }],
   history: [{ key }],
   blame: [{ key }],

@@ -78,6 +78,7 @@ const lists: [EndpointName, Record<string, string>, Record<string, string>?][] =
   ['changes', { limit: '1000', q: 'config' }],
   ['search', { q: 'config', limit: '100' }],
   ['keys', { limit: '1000' }],
+  ['keys', { limit: '7', q: 'shop' }],
   ['compare', { from: '', to: 'now', limit: '200' }],
   ['export', { format: 'ndjson' }],
   ['export', { format: 'yaml' }],

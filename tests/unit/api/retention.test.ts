@@ -183,6 +183,15 @@ describe('queries for a pruned period', () => {
     expect(await statusOf('value', { key: heartbeatKey, at: '-40h' })).toBe(409)
   })
 
+  it('say that a search of values lacks a removed version', async () => {
+    const record = await serveHistory()
+    const search = (at: string) => json('keys', { at, prefix: '/registry/', q: 'zzyzx' })
+    expect(kindsOf(await search('10'))).not.toContain('retention')
+    await prune(record)
+    expect(caveatsText(await search('10'), 'retention')).toContain('so they were not searched')
+    expect(kindsOf(await search('45'))).not.toContain('retention')
+  })
+
   it('list the retention classes that may be incomplete', async () => {
     const record = await serveHistory()
     const before = await json('keys', { at: '10' })

@@ -55,7 +55,7 @@ afterAll(async () => {
 it('offers only read-only tools', async () => {
   const { tools } = await client.listTools()
   expect(tools.map(({ name }) => name).join(' ')).toBe(
-    'status summary incidents alerts workloads drift explain changes operation auth_changes compare diff value',
+    'status summary incidents alerts workloads drift explain changes operation auth_changes compare diff keys value',
   )
   expect(tools.every(({ annotations }) => annotations?.readOnlyHint)).toBe(true)
 })
@@ -108,6 +108,19 @@ it('answers questions about an object', async () => {
   // In the recording, one `kubectl apply` removes Argo CD's annotations from a Namespace.
   const edit = { key: '/registry/namespaces/tmp-2', source: { tool: 'Argo CD' } }
   expect(await call('drift', {})).toMatchObject({ items: [edit], total: 1, isComplete: false })
+})
+
+it('finds the keys that hold a text, and continues with its cursor', async () => {
+  const input = { prefix: '/registry/deployments/', q: 'name: thumbnailer' }
+  expect(await call('keys', input)).toMatchObject({
+    items: [{ key: '/registry/deployments/media/thumbnailer', match: 'metadata.name: thumbnailer' }],
+    nextCursor: null,
+  })
+  const { items } = await call('keys', { q: 'thumbnailer', limit: 3 })
+  const first = await call('keys', { q: 'thumbnailer', limit: 1 })
+  const rest = await call('keys', { q: 'thumbnailer', limit: 2, cursor: first.nextCursor })
+  expect(items).toHaveLength(3)
+  expect([...first.items, ...rest.items]).toEqual(items)
 })
 
 it('returns a smaller page if it would be too large, and its cursor skips nothing', async () => {

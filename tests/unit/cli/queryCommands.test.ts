@@ -192,6 +192,15 @@ it('keys lists one level or all keys at any revision', async () => {
   )
 })
 
+it('keys --search shows the line that matched, or how many keys it searched', async () => {
+  const found = await run('keys registry/deployments/ --search THUMBNAILER')
+  expect(found.out).toMatch(/^ *\d+ +\/registry\/deployments\/media\/thumbnailer +metadata\.name: thumbnailer$/m)
+  expect(found.err).toContain('Showing /registry/deployments/')
+  const none = await run('keys /registry/secrets/ --search zzyzx')
+  expect(none.out).toBe('')
+  expect(none.err).toMatch(/Redacted values .* were not searched.*No value matches in \d+ keys/s)
+})
+
 it('compare shows the differences under a prefix with the exit codes of diff', async () => {
   const { code, out } = await run('compare /registry/configmaps/iot-edge/ --from 10700')
   expect(code).toBe(1)
