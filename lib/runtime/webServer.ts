@@ -8,7 +8,7 @@ import { setBasePath } from '../core/basePath'
 import type { Clock } from '../core/clock'
 import { AppError } from '../core/errors'
 import type { Log } from '../core/log'
-import { provideRouter } from '../core/sharedRouter'
+import { provideRouter, type Router } from '../core/sharedRouter'
 import { peerHeader } from '../core/system/peer'
 import { createForwardedHeaders } from '../http/forwardedHeaders'
 import { createGuardedServer, type RequestHandler } from '../http/guardedServer'
@@ -16,6 +16,8 @@ import type { HostPolicy } from '../http/hostPolicy'
 import type { RejectedBatches } from '../http/rejectedBatches'
 import { createRequestPeers } from '../http/requestPeer'
 import { removePrefix, restorePrefix } from '../http/requestPrefix'
+import { createRequestTurns } from '../store/threads/requestTurns'
+import { answerProbe, isProbe } from './answerProbe'
 import { requestSignIn } from './connect/signInRequests'
 import { listen } from './listen'
 import { untrustedProxyWarning } from './startupLines'
@@ -68,7 +70,8 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   process.env.ETCDSCOPE_BASE_PATH = basePath
   setBasePath(basePath)
   // The import is lazy because the collector role does not need the handlers.
-  provideRouter(async (...args) => (await import('../api/http/router')).router(...args))
+  const router: Router = async (...args) => (await import('../api/http/router')).router(...args)
+  provideRouter(router)
   const readForwarded = createForwardedHeaders({
     trustedProxies: options.trustedProxies,
     externalUrls: options.externalUrls,
@@ -81,6 +84,7 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   // The development server of Next.js can open an editor and a debugger, and has no authentication of its own.
   const isBarredFromDev = async (request: IncomingMessage) =>
     options.dev && !['owner', 'unknown'].includes(await peerOf(request))
+  const turnOf = createRequestTurns()
   let handle: Promise<RequestHandler>
   const tls = options.tls && { certificate: options.tls, warn: (message: string) => options.log(message, 'warn') }
   const server = createGuardedServer({ ...options, tls, readForwarded }, async (request, response) => {
@@ -94,6 +98,9 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
     request.headers[buildHeader] = build
     await tracedRequest(request, response, async () => {
       const nextHandler = await handle
+      if (isProbe(request)) return answerProbe(router, request, response)
+      // Many requests can arrive at once, and Next.js needs some milliseconds for each.
+      await turnOf(request)
       const state = request.headers['next-router-state-tree']
       if (state !== undefined && !isEncodedJsonArray(String(state))) delete request.headers['next-router-state-tree']
       delete request.headers[streamPositionHeader]

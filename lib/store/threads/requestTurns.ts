@@ -1,25 +1,30 @@
+/** Masking and decoding this much takes a few milliseconds. */
+const bytesPerTurn = 32 * 1024
+
+interface Turn {
+  readonly request: object
+  readonly started: PromiseWithResolvers<void>
+  valueBytes: number
+}
+
 /**
  * Lets one request continue in each iteration of the event loop, in the order of their results. The results of many
- * requests arrive together, and a probe would otherwise wait until all of them were processed (ADR 0180).
+ * requests arrive together, and a probe would otherwise wait until all of them were processed (ADR 0285). The results of
+ * one request share a turn until it is full of values.
  */
-export function createRequestTurns(): (request: object) => Promise<void> {
-  const waiting = new Map<object, { readonly turn: Promise<void>; readonly start: () => void }>()
+export function createRequestTurns(): (request: object, valueBytes?: number) => Promise<void> {
+  const waiting: Turn[] = []
   function next(): void {
-    const [first] = waiting
-    if (first === undefined) return
-    waiting.delete(first[0])
-    first[1].start()
-    if (waiting.size > 0) setImmediate(next)
+    waiting.shift()?.started.resolve()
+    if (waiting.length > 0) setImmediate(next)
   }
-  return (request) => {
-    const known = waiting.get(request)
-    if (known !== undefined) return known.turn
-    if (waiting.size === 0) setImmediate(next)
-    let start = () => {}
-    const turn = new Promise<void>((resolve) => {
-      start = resolve
-    })
-    waiting.set(request, { turn, start })
-    return turn
+  return (request, valueBytes = 0) => {
+    let turn = waiting.findLast((one) => one.request === request)
+    if (turn === undefined || turn.valueBytes >= bytesPerTurn) {
+      turn = { request, started: Promise.withResolvers(), valueBytes: 0 }
+      if (waiting.push(turn) === 1) setImmediate(next)
+    }
+    turn.valueBytes += valueBytes
+    return turn.started.promise
   }
 }

@@ -44,7 +44,6 @@ const maxThreads = { postgresql: 8, sqlite: 4 }
 const growAfterMs = { postgresql: 50, sqlite: 250 }
 /** SQLite's threads need a core each, and the main thread needs one too. */
 const parallelThreads = { postgresql: maxThreads.postgresql, sqlite: availableParallelism() - 1 }
-const closedMessage = 'The client closed the request.'
 const maxAttempts = 3
 /** Comparing two values of this size takes about 0.1 s. */
 const largeValueBytes = 128 * 1024
@@ -56,6 +55,14 @@ const outages: Partial<Record<DatabaseErrorKind, string>> = {
 /** Writes and the check for locks can wait for a lock, and a verification has long steps. */
 const takesTurns = ({ store, method }: CallTarget, [check]: readonly unknown[]) =>
   store === 'reader' && method !== 'verify' && !(method === 'writeError' && check === 'locks')
+
+/** Ends the reads of one request. Another request can get it too, through a cached read that both wait for. */
+const cancellations = new WeakSet<object>()
+function cancellation(message: string): Error {
+  const error = unavailable(message)
+  cancellations.add(error)
+  return error
+}
 
 interface RequestReads {
   readonly signal: AbortSignal
@@ -113,10 +120,11 @@ export function openServerStores(options: ServerStoreOptions): Promise<ServerSto
     const request = target.store === 'reader' ? requests.getStore() : undefined
     if (route === 'general') {
       const result = await pool.call(target, args, request?.signal)
-      if (request === undefined) return result
-      if (valueBytesOf(target, result) > largeValueBytes) request.onLargeValue?.()
-      await turnOf(request)
-      request.signal.throwIfAborted()
+      const valueBytes = valueBytesOf(target, result)
+      if (valueBytes > largeValueBytes) request?.onLargeValue?.()
+      // A download cannot be cancelled here, but its values take turns too.
+      if (request !== undefined || valueBytes > 0) await turnOf(request ?? pool, valueBytes)
+      request?.signal.throwIfAborted()
       return result
     }
     return new Promise((resolve, reject) => {
@@ -144,11 +152,14 @@ export function openServerStores(options: ServerStoreOptions): Promise<ServerSto
     const own = new AbortController()
     const here = linkedAbort(own.signal)
     setMaxListeners(0, here.signal)
-    const reads = { signal: here.signal, onLargeValue: elsewhere && (() => here.abort(unavailable(closedMessage))) }
+    const reads = {
+      signal: here.signal,
+      onLargeValue: elsewhere && (() => here.abort(cancellation('The request has moved to another thread.'))),
+    }
     const hasMoved = () => here.signal.aborted && !own.signal.aborted
-    const cancel = () => own.abort(unavailable(closedMessage))
+    const cancel = () => own.abort(cancellation('The client closed the request.'))
     const expire = () =>
-      own.abort(unavailable(`The query took more than ${Number(deadlineMs) / 1_000} seconds. Narrow it or try again.`))
+      own.abort(cancellation(`The query took more than ${Number(deadlineMs) / 1_000} seconds. Narrow it or try again.`))
     const timer = deadlineMs === null ? undefined : setTimeout(expire, deadlineMs)
     signal.addEventListener('abort', cancel)
     try {
@@ -160,7 +171,7 @@ export function openServerStores(options: ServerStoreOptions): Promise<ServerSto
         } catch (error) {
           // HTTP requests share cached reads, so closing one request can cancel a read that another is waiting for.
           // If the cancellation came from another request, `work` runs again.
-          const isOthers = !own.signal.aborted && error instanceof Error && error.message === closedMessage
+          const isOthers = !own.signal.aborted && cancellations.has(Object(error))
           if (!hasMoved() && (!isOthers || attempt === maxAttempts)) throw error
         }
         if (hasMoved() && elsewhere !== undefined) return await elsewhere(own.signal)

@@ -19,6 +19,24 @@ it('completes a request even if another request that shares its cached read is c
   ])
 })
 
+it('completes a request even if another request that shares its cached read reaches its deadline', async () => {
+  const { databaseUrl } = await testDatabase()
+  const { reader, cancellable, close } = await openServerStores({ databaseUrl })
+  onTestFinished(close)
+  const { signal } = new AbortController()
+  const readForever = async () => {
+    while (true) await reader.cluster('prod')
+  }
+  const late = cancellable(signal, 1, readForever)
+  const cached = [late]
+  expect(
+    await Promise.allSettled([late, cancellable(signal, null, () => cached.pop() ?? reader.cluster('prod'))]),
+  ).toMatchObject([
+    { status: 'rejected', reason: { message: expect.stringContaining('took more than') } },
+    { status: 'fulfilled', value: { name: 'prod' } },
+  ])
+})
+
 it('moves only a request that reads a large value, even if it ignores the cancelled read', async () => {
   const { databaseUrl, cluster, append } = await testDatabase()
   const [small, large] = [100_000, 200_000].map((bytes, at) =>
@@ -52,3 +70,20 @@ it('lets the event loop run between the requests whose results arrive together',
   await Promise.all([step(first, 'first'), step(second, 'second'), step(first, 'first again'), step({}, 'third')])
   expect(order).toEqual(['first', 'first again', 'second', 'probe', 'third'])
 })
+
+it.each([
+  [100, ['first', 'second', 'probe']],
+  [100_000, ['first', 'probe', 'second']],
+])(
+  'lets the event loop run between the values of one request only if they are large (%i bytes)',
+  async (bytes, expected) => {
+    const turnOf = createRequestTurns()
+    const order: string[] = []
+    const request = {}
+    const steps = ['first', 'second'].map((name) => turnOf(request, bytes).then(() => order.push(name)))
+    await new Promise(setImmediate)
+    order.push('probe')
+    await Promise.all(steps)
+    expect(order).toEqual(expected)
+  },
+)
