@@ -84,7 +84,13 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   // The development server of Next.js can open an editor and a debugger, and has no authentication of its own.
   const isBarredFromDev = async (request: IncomingMessage) =>
     options.dev && !['owner', 'unknown'].includes(await peerOf(request))
-  const turnOf = createRequestTurns()
+  // Node.js accepts one connection in each iteration, so a probe's would wait for a turn of each connection before it.
+  let hasAccepted = false
+  const turnOf = createRequestTurns(() => {
+    const isPostponed = hasAccepted
+    hasAccepted = false
+    return isPostponed
+  })
   let handle: Promise<RequestHandler>
   const tls = options.tls && { certificate: options.tls, warn: (message: string) => options.log(message, 'warn') }
   const server = createGuardedServer({ ...options, tls, readForwarded }, async (request, response) => {
@@ -119,6 +125,9 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   server.prependListener('request', (request, response) => {
     removePrefix(request, basePath)
     options.rejected.observe(request, response)
+  })
+  server.on('connection', () => {
+    hasAccepted = true
   })
   server.on('upgrade', async (request, socket) => {
     if (!options.dev || !options.names.isOwnHost(request.headers.host) || (await isBarredFromDev(request)))

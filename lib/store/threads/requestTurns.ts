@@ -10,12 +10,12 @@ interface Turn {
 /**
  * Lets one request continue in each iteration of the event loop, in the order of their results. The results of many
  * requests arrive together, and a probe would otherwise wait until all of them were processed (ADR 0285). The results of
- * one request share a turn until it is full of values.
+ * one request share a turn until it is full of values. An iteration has no turn if `isPostponed` returns true.
  */
-export function createRequestTurns(): (request: object, valueBytes?: number) => Promise<void> {
+export function createRequestTurns(isPostponed = () => false): (request: object, valueBytes?: number) => Promise<void> {
   const waiting: Turn[] = []
   function next(): void {
-    waiting.shift()?.started.resolve()
+    if (!isPostponed()) waiting.shift()?.started.resolve()
     if (waiting.length > 0) setImmediate(next)
   }
   return (request, valueBytes = 0) => {

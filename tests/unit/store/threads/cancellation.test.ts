@@ -87,3 +87,17 @@ it.each([
     expect(order).toEqual(expected)
   },
 )
+
+it('continues a request in the first iteration that is not postponed', async () => {
+  let isPostponed = true
+  let hasContinued = false
+  const turn = createRequestTurns(() => isPostponed)({}).then(() => {
+    hasContinued = true
+  })
+  await new Promise(setImmediate)
+  await new Promise(setImmediate)
+  expect(hasContinued).toBe(false)
+  isPostponed = false
+  await turn
+  expect(hasContinued).toBe(true)
+})
