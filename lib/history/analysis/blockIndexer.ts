@@ -1,4 +1,5 @@
 import { createBoundedCache } from '../../core/boundedCache'
+import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { byteText } from '../../core/text/byteText'
 import type { BlockStore, ChangeRow, ClusterRef, EditedWords, StoredBlock, StoreReader } from '../../store'
@@ -9,6 +10,8 @@ import { wordsOfLines } from '../changes/searchedLines'
 
 /** A look that finds no work is repeated after this long. */
 const restMs = 60_000
+/** The collector needs the database between two transactions. */
+const pauseMs = 25
 const editsPerRead = 200
 /** A key that gets this many characters of words again and again is left out, because it would fill the index. */
 const bulkyLength = 4 * 1024
@@ -29,7 +32,7 @@ export class BlockIndexer {
     private readonly reader: StoreReader,
     private readonly store: BlockStore,
     private readonly cluster: ClusterRef,
-    private readonly signal?: AbortSignal,
+    private readonly pacing?: { readonly clock: Clock; readonly signal: AbortSignal },
   ) {}
 
   async recordPresent(nowMs: number): Promise<void> {
@@ -44,11 +47,12 @@ export class BlockIndexer {
       if (edits !== null) await this.store.saveEditedWords(this.cluster, step, edits)
     }
     this.hasQueue = step !== 'done'
+    if (step === 'busy') await this.pacing?.clock.sleep(pauseMs, this.pacing.signal)
   }
 
   async catchUp(): Promise<void> {
     do await this.recordQueued(0)
-    while (this.hasQueue && !this.signal?.aborted)
+    while (this.hasQueue)
   }
 
   /** Null if the signal has aborted. */
@@ -66,7 +70,7 @@ export class BlockIndexer {
         length += words?.length ?? 0
         if (performance.now() - yieldedMs < maxBlockingMs) continue
         await new Promise(setImmediate)
-        if (this.signal?.aborted) return null
+        if (this.pacing?.signal.aborted) return null
         yieldedMs = performance.now()
       }
       after = rows[editsPerRead - 1] ?? null

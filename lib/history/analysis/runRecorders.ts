@@ -41,7 +41,7 @@ const archivedEveryMs = 600_000
  * objects cannot delay a page.
  */
 export async function runRecorders(options: Options): Promise<void> {
-  const { reader, store, index, signal } = options
+  const { reader, store, index } = options
   let ofProblems: string | null = null
   await Promise.all([
     runLoop('incidents', (cluster) => new IncidentRecorder(reader, store, cluster), {
@@ -55,7 +55,7 @@ export async function runRecorders(options: Options): Promise<void> {
       },
     }),
     // A missing block only slows reads, so a failure is logged and nothing else.
-    runLoop('the index of changes', (cluster) => new BlockIndexer(index.reader, index.blocks, cluster, signal), {
+    runLoop('the index of changes', (cluster) => new BlockIndexer(index.reader, index.blocks, cluster, options), {
       ...options,
       onCycle() {},
     }),

@@ -18,6 +18,9 @@ export async function editedLines(reader: StoreReader, cluster: ClusterRef, row:
   }
 }
 
+/** A placeholder, or what `redactedText` writes for a value or one of its entries. */
+const fingerprints = /(redacted, )?[\d.?]+ (B|[KM]iB), fingerprint (\(not comparable\)|[0-9a-f-]+)/g
+
 export type TextMatch =
   { readonly isMatch: true; readonly line: string | null } | { readonly isMatch: false; readonly isMasked: boolean }
 
@@ -28,11 +31,16 @@ export async function matchText(
   row: ChangeRow,
   patterns: readonly RegExp[],
 ): Promise<TextMatch> {
-  const heading = foldCase(`${Buffer.from(row.key)}\n${row.resource ?? ''}\n${row.summary ?? ''}`)
-  const left = patterns.filter((pattern) => !pattern.test(heading))
-  if (left[0] === undefined) return { isMatch: true, line: null }
+  const lacking = (some: readonly RegExp[], text: string) => {
+    const folded = foldCase(text)
+    return some.filter((pattern) => !pattern.test(folded))
+  }
+  const beyondKey = lacking(patterns, `${Buffer.from(row.key)}\n${row.resource ?? ''}`)
+  if (beyondKey.length === 0) return { isMatch: true, line: null }
   const { lines, isMasked } = await editedLines(reader, cluster, row)
-  const text = foldCase([...lines].join('\n'))
-  const isMatch = left.every((pattern) => pattern.test(text))
-  return isMatch ? { isMatch, line: matchingLine(lines, left[0]) } : { isMatch, isMasked }
+  // What replaces a hidden text is not in the index. It would match only if the hidden text had the same letters.
+  const shown = isMasked ? [...lines].map((line) => line.replace(fingerprints, '…')) : [...lines]
+  const left = isMasked ? beyondKey : lacking(beyondKey, row.summary ?? '')
+  if (lacking(left, shown.join('\n')).length > 0) return { isMatch: false, isMasked }
+  return { isMatch: true, line: left[0] === undefined ? null : matchingLine(shown, left[0]) }
 }

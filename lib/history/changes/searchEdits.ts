@@ -25,7 +25,7 @@ export interface EditSearch {
 }
 
 /**
- * A request reads this many values that the index lacks, and as many that it names in vain. A large value counts once for
+ * A request reads this many values that the index lacks, and as many that it names. A large value counts once for
  * every `bytesPerValue`.
  */
 export const valuesPerRequest = 2_000
@@ -55,7 +55,7 @@ export async function searchEdits(
   const rows: FoundChange[] = []
   let unsearched: ChangeRow | undefined
   let unindexedLeft = maxValues
-  let missesLeft = maxValues
+  let indexedLeft = maxValues
   for (let { after } = page; ;) {
     signal?.throwIfAborted()
     const wanted = { ...edits, edited: { terms, withUnindexed: unsearched === undefined } }
@@ -80,13 +80,13 @@ export async function searchEdits(
         match: await matchText(reader, cluster, row, unmatched(row)),
       }))
       for (const { row, match } of matches) {
+        // A hidden value is a candidate only for a correct guess, so it must not decide where the search stops.
+        if (!match.isMatch && match.isMasked) continue
+        if (!row.isUnindexed && indexedLeft <= 0)
+          return { rows, unsearched: unsearched && compare(unsearched, row, page) < 0 ? unsearched : row }
+        if (!row.isUnindexed) indexedLeft -= costOf(row)
         if (match.isMatch) rows.push(match.line === null ? row : { ...row, matchedLine: match.line })
         if (rows.length === page.limit) return { rows, unsearched }
-        // A hidden value is a candidate only for a correct guess, so it must not decide where the search stops.
-        if (match.isMatch || row.isUnindexed || match.isMasked) continue
-        if (missesLeft <= 0)
-          return { rows, unsearched: unsearched && compare(unsearched, row, page) < 0 ? unsearched : row }
-        missesLeft -= costOf(row)
       }
     }
     if (batch.length < part.limit) return { rows, unsearched }

@@ -32,7 +32,7 @@ export function searchStoppedAt(scope: Scope, atMs: number): void {
   addCaveat(
     scope,
     'limit',
-    `Some changed lines beyond ${formatUtc(atMs)} are not indexed, and were not searched.`,
+    `Beyond ${formatUtc(atMs)}, some changed lines were not searched, such as those that are not indexed.`,
     null,
     atMs,
   )

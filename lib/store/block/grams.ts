@@ -1,3 +1,5 @@
+import { OP_DELETE, significanceCodes } from '../codes'
+import { opOf, significanceOf } from './kinds'
 import type { Postings } from './words'
 
 /**
@@ -11,6 +13,11 @@ const minBytes = 16
 const maxDensity = 0.3
 /** A longer word is tested by this many of its sequences. */
 export const testedGrams = 10
+
+/** Deletions are a type of their own here, because those of Events have the same significance as heartbeats. */
+export const gramTypeOf = (code: number): number =>
+  opOf(code) === OP_DELETE ? significanceCodes.length : significanceOf(code)
+export const gramTypes = [...significanceCodes.keys(), significanceCodes.length]
 
 const bitOf = (gram: number, type: number): number => {
   const mixed = Math.imul(gram ^ (gram >>> 15), 0x85ebca6b) + type

@@ -113,7 +113,7 @@ it.each(shortOrLong([1], [1, 2, 3, 4, 5]))('finds what the generator edited (see
         const expected = edits.flatMap(({ id, lines }) => (lines.some((line) => line.includes(wanted)) ? id : []))
         // One request must be enough, although it may read hardly any value in vain.
         const { rows, unsearched } = isIndexed
-          ? await search(q, { order, maxValues: 20 })
+          ? await search(q, { order, maxValues: expected.length + 20 })
           : { rows: await searchAll(q, { order, maxValues: 40 }) }
         expect(unsearched, `${stage}: ${q}`).toBeUndefined()
         expect((order === 'asc' ? rows : rows.reverse()).map(idOf), `${stage}: ${q}`).toEqual(expected)
@@ -215,7 +215,10 @@ it('answers a correct guess of a hidden value like a wrong one', async () => {
     )
   for (const name of ['changes', 'authors', 'changeTimes'])
     expect(await request({ reader }, name, { q: '4711' })).toEqual(await request({ reader }, name, { q: '4712' }))
-  expect((await history.search('4710', { reader, maxValues: 1 })).rows).toHaveLength(15)
+  expect((await history.search('4710', { reader })).rows).toHaveLength(15)
+  // A digit of a fingerprint would match only if the hidden value had it too.
+  for (const q of ['7', '1'])
+    expect((await history.search(`${q}:`, { reader })).rows.filter((row) => text(row.key) === '/hidden')).toEqual([])
 })
 
 it('stops after too many values that have the words in another order, and continues', async () => {

@@ -1,7 +1,12 @@
 // @module-tag slow
 
 import { expect, it, onTestFinished } from 'vitest'
-import { openTables } from '../../../support/history/databaseTables'
+import { prefixRange } from '@/lib/core/text/keyBytes'
+import { headsOf } from '@/lib/store/sql/changes/blocks/blockSource'
+import { noCondition } from '@/lib/store/sql/changes/blocks/buildBlock'
+import { databasePath, openForReading } from '@/lib/store/sql/engine/openDatabase'
+import { createStatements } from '@/lib/store/sql/engine/statements'
+import { openTables, scopedToCluster } from '../../../support/history/databaseTables'
 import { feedHistory } from '../../../support/history/feedHistory'
 import { buildBlocks, indexHistory } from '../../../support/history/indexHistory'
 import { request, storedChanges } from '../../../support/history/prunedHistory'
@@ -105,4 +110,54 @@ it('counts the authors of any number of changes', async () => {
     ],
     truncated: false,
   })
+})
+
+it('ends a block early if its edits have many words, and indexes all of them', async () => {
+  const { appendMany, tables, ...history } = await indexed()
+  await appendMany(90, (at) => ({ significance: 'spec', op: 'create', value: bytes(`n${at} `.padEnd(100_000, 'x')) }))
+  buildBlocks(history)
+  expect(tables.column('SELECT changes FROM change_block ORDER BY through').map(Number)).toEqual([42, 42, 6])
+})
+
+it.each(['asc', 'desc'])('yields no change twice if blocks are merged during a read (%s)', async (order) => {
+  const history = await indexed()
+  await history.appendMany(200)
+  buildBlocks(history, 10n)
+  const root = openForReading(databasePath(history.databaseUrl))
+  onTestFinished(() => root.close())
+  const content = { only: noCondition, withAuthors: false }
+  const query = { epochId: 1, from: 0n, to: 200n, order, isBrief: true, isExact: false, content }
+  const batches = headsOf(createStatements(scopedToCluster(root)), query)
+  const first = batches.next().value
+  expect(await history.sizes()).toEqual([200])
+  expect([first, ...batches].flat().reduce((sum, { changes }) => sum + changes, 0)).toBe(200)
+})
+
+it('finds and counts the changes of keys in a long range, whether or not their kinds tell them apart', async () => {
+  const history = await indexed()
+  const resources = ['leases', 'leases', 'leases', 'secrets', 'pods']
+  const writes = Array.from({ length: 2_500 }, (_, at) => ({
+    ...history.write({
+      resource: resources[at % 5],
+      name: `n${at % 3}${at % 500 === 3 ? 'rare' : ''}`,
+      manager: at % 7 ? 'x' : 'helm',
+    }),
+    revision: BigInt(1 + 30 * at),
+  }))
+  await history.append(writes)
+  buildBlocks(history, 20_000n)
+  for (const [filter, matches] of [
+    [{ keyRange: prefixRange('/registry/leases/') }, (one) => one.resource === 'leases'],
+    [{ keyRange: prefixRange('/registry/leases/shop/n1') }, (one) => one.resource === 'leases' && one.name === 'n1'],
+    [{ keyRange: prefixRange('/registry/') }, () => true],
+    [{ name: 'n0' }, (one) => one.name === 'n0'],
+    [{ name: 'n0rare' }, (one) => one.name === 'n0rare'],
+  ]) {
+    const ofHelm = { ...filter, managers: ['helm'] }
+    const expected = writes.filter((one) => matches(one) && one.manager === 'helm').map(({ revision }) => revision)
+    expect((await storedChanges(history, ofHelm)).map(({ revision }) => revision)).toEqual(expected)
+    expect(await history.reader.countChanges(history.cluster, filter, {})).toMatchObject([
+      { changes: writes.filter(matches).length },
+    ])
+  }
 })

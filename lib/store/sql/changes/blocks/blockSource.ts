@@ -1,6 +1,5 @@
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
-import { bitsOfPart, testedGrams } from '../../../block/grams'
-import { significanceCodes } from '../../../codes'
+import { bitsOfPart, gramTypes, testedGrams } from '../../../block/grams'
 import { int, int64 } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 import { type Block, type BlockHead, type BlockRange, changesPerBlock, type PartName, type WordsName } from './block'
@@ -43,6 +42,8 @@ export function* headsOf(statements: Statements, query: BlockQuery): Generator<B
     const heads = select.all({ epochId, from, to, limit })
     const batch: BlockHead[] = []
     for (const head of heads) {
+      // A merge since the last statement can have joined this block with one that was already yielded.
+      if (isDescending ? to < query.to && head.through > to : from > query.from && head.after + 1n < from) continue
       if (isDescending ? head.through < to : head.after >= from) {
         yield batch.splice(0)
         yield* isDescending ? built(head.through + 1n, to) : built(from, head.after)
@@ -106,11 +107,11 @@ const bytesWithBit = Array.from({ length: 8 }, (_, bit) =>
 /** Returns, for each block, a bit for each type of change that can have a word with this part. */
 export function typesWith(statements: Statements, heads: readonly BlockHead[], words: WordsName, part: Buffer) {
   const stored: readonly BlockRange[] = heads.filter((head) => !isBuilt(head))
-  const bits = significanceCodes.flatMap((_, type) => bitsOfPart(part, type) ?? [])
+  const bits = gramTypes.flatMap((type) => bitsOfPart(part, type) ?? [])
   if (stored[0] === undefined || bits.length === 0) return heads.map(() => allTypes)
   const filter = words === 'words' ? 'grams' : 'line_grams'
   const hasBits = Array(testedGrams).fill(`instr(?, substr(${filter}, ? % length(${filter}) + 1, 1)) > 0`).join(' AND ')
-  const types = significanceCodes.map((_, type) => `CASE WHEN ${hasBits} THEN ${1 << type} ELSE 0 END`)
+  const types = gramTypes.map((type) => `CASE WHEN ${hasBits} THEN ${1 << type} ELSE 0 END`)
   // The filters are large, so the database tests them.
   const rows = statements
     .select({ stamp: int, types: int(types.join(' + ')) })

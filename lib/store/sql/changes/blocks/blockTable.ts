@@ -1,8 +1,8 @@
 import { randomInt } from 'node:crypto'
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { type ColumnName, columnCodecs, type Numbers } from '../../../block/columns'
-import { gramFilterOf } from '../../../block/grams'
-import { Kinds, significanceOf } from '../../../block/kinds'
+import { gramFilterOf, gramTypeOf } from '../../../block/grams'
+import { Kinds } from '../../../block/kinds'
 import { encodeWords, type Postings } from '../../../block/words'
 import { readVarint, readVarints, varintsOf } from '../../../value/varint'
 import { blob, int, int64, mapped } from '../../engine/columns'
@@ -71,7 +71,7 @@ function withParts(head: BlockHead, packed: Partial<Record<PartName, Uint8Array 
 
 /** A bit for the type of each change. */
 function typesOfRows(block: Block): (row: number) => number {
-  const types = block.kinds.map(({ code }) => 1 << significanceOf(code))
+  const types = block.kinds.map(({ code }) => 1 << gramTypeOf(code))
   const kindOfRow = block.column('kindOfRow')
   return (row) => types[kindOfRow[row] ?? 0] ?? 0
 }

@@ -1,4 +1,5 @@
 import { minBigInt } from '@/lib/core/int64'
+import { codeOf, opCodes } from '../../../codes'
 import { flag, int, int64, type RowOf } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 import { isEditSql } from '../../retention/horizons'
@@ -13,6 +14,10 @@ const minEdits = 200
 const bytesPerEdit = 16 * 1024
 /** The newest blocks wait until they are this many, or fill one. Otherwise, each would be written again and again. */
 const minNewestMerged = 16
+/** A block ends early if its edits can have this many bytes of words, because they are indexed in one step. */
+const maxEditedBytes = 4 * 1024 * 1024
+/** An update that has more is rare, or is not indexed. */
+const maxUpdateBytes = 4 * 1024
 /** A search unpacks all words of a block. */
 const maxMergedWordBytes = 1024 * 1024
 
@@ -48,11 +53,16 @@ export function firstBlockIn(statements: Statements, { epochId, after, through }
   // An empty block can have any length.
   if (first === undefined || first - after > maxRevisionsPerBlock)
     return { epochId, after, through: first === undefined ? through : first - 1n }
-  return {
-    epochId,
-    after,
-    through: minBigInt(revisionAt(changesPerBlock - 1) ?? through, after + maxRevisionsPerBlock),
-  }
+  const end = minBigInt(revisionAt(changesPerBlock - 1) ?? through, after + maxRevisionsPerBlock)
+  const wordBytes = `CASE WHEN op = ${codeOf(opCodes, 'create')} THEN value_bytes ELSE min(value_bytes, ${maxUpdateBytes}) END`
+  const full = statements
+    .select(int64('revision'))
+    .from(`(SELECT revision, sum(${wordBytes}) OVER (ORDER BY revision) AS so_far
+      FROM change AS c ${statements.dialect.indexedBy('change_meant')}
+      WHERE epoch_id = ? AND revision > ? AND revision <= ? AND ${isEditSql('c')}) AS edits
+      WHERE so_far >= ${maxEditedBytes} ORDER BY revision LIMIT 1`)
+    .get(epochId, after, end)
+  return { epochId, after, through: full ?? end }
 }
 
 /** Whether the changes after the last block are enough for a new one. */

@@ -5,10 +5,11 @@ import { createYielder } from '../../engine/yielder'
 import type { Order } from '../blocks/blockSource'
 import { changeColumns, changeOfRow, type ReadParts, type StoredChange, withSummaries } from '../changeColumns'
 import { withIntervals } from '../unobserved'
-import { countUpTo } from './keyFilter'
+import { changesOfKeys } from './keyFilter'
 import { keyHistories } from './keyHistories'
 import { matchingRows } from './matchingRows'
-import { type Selection, type Span, selectionOf, spansOf } from './selection'
+import { type Row, rowQueryOf } from './rowQuery'
+import { type Selection, type Span, selectionOf, spansOf, withKindsOfKeys } from './selection'
 
 /** Lists filtered changes. It merges the histories of a few keys, or finds the positions in blocks. */
 
@@ -17,24 +18,33 @@ const busyChanges = 2_000
 const maxFetched = 1_000
 
 type FoundChange = StoredChange & { readonly isUnindexed?: true }
+type Read = (
+  statements: Statements,
+  span: Span,
+  selection: Selection,
+  order: Order,
+  wanted: number,
+) => Iterable<FoundChange[]>
 
 export function createChangesReader(parts: ReadParts): StoreReader['changes'] {
   const { statements } = parts
   return async (cluster, filter, page) => {
     const { order, limit } = page
-    const selection = limit > 0 ? selectionOf(parts, cluster, filter) : null
+    const spans = limit > 0 ? spansOf(parts, cluster, filter, order, page.after) : []
+    const selection = spans.length > 0 ? selectionOf(parts, cluster, filter, spans) : null
     if (selection === null) return []
-    const spans = spansOf(parts, cluster, filter, order, page.after)
-    const isByKeys = readsByKeys(statements, filter, selection, spans)
+    const read: Read = filter.revisions
+      ? changesOfRevisions
+      : readsByKeys(statements, filter, selection, spans)
+        ? keyHistories
+        : changesInBlocks
+    const narrowed = read === changesInBlocks ? withKindsOfKeys(selection) : selection
     const text = filter.text ? foldCase(filter.text) : null
     const found: ChangeRow[] = []
     const yielder = createYielder()
     for (const span of spans) {
       const wanted = limit - found.length
-      const batches: Iterable<FoundChange[]> = isByKeys
-        ? keyHistories(statements, span, selection, order, wanted)
-        : changesInBlocks(statements, span, selection, { order, wanted, isExact: filter.revisions !== undefined })
-      for (const batch of batches) {
+      for (const batch of read(statements, span, narrowed, order, wanted)) {
         const rows = page.withoutSummaries ? batch.map((row) => ({ ...row, summaryId: null })) : batch
         const changes = withSummaries(rows, parts).map((row) => {
           const change = changeOfRow(row, span.epoch.epoch, parts)
@@ -56,9 +66,20 @@ function readsByKeys(statements: Statements, filter: ChangeFilter, { kinds, keys
   if (keys.ids === null || filter.edited !== undefined) return false
   if (!kinds.isSelective && !filter.text) return true
   if (spans.every(({ from, to }) => to - from < 4 * busyChanges)) return true
-  const { indexedBy, inIntegers } = statements.dialect
-  const changes = `change ${indexedBy('change_key')} WHERE key_id ${inIntegers}`
-  return countUpTo(statements, changes, [JSON.stringify(keys.ids)], busyChanges) < busyChanges
+  return changesOfKeys(statements, keys.ids, busyChanges) < busyChanges
+}
+
+/** The span's condition lists the revisions. The sums keep the planner from scanning the range between them. */
+function changesOfRevisions(statements: Statements, span: Span, selection: Selection, order: Order): FoundChange[][] {
+  const { columns, only, matches } = rowQueryOf(span, selection, order)
+  const { ofKey } = selection.keys
+  const rows: Row[] = statements
+    .select(columns)
+    .from(`change AS c ${statements.dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
+      WHERE c.epoch_id = ? AND c.revision + 0 >= ? AND c.revision + 0 <= ? ${only.sql} ${ofKey.sql}
+      ORDER BY c.revision ${order}, c.ordinal ${order}`)
+    .all(span.epoch.id, span.from, span.to, ...only.values, ...ofKey.values)
+  return [rows.filter(matches)]
 }
 
 interface Position {
@@ -71,11 +92,12 @@ function* changesInBlocks(
   statements: Statements,
   span: Span,
   selection: Selection,
-  { order, wanted, isExact }: { readonly order: Order; readonly wanted: number; readonly isExact: boolean },
+  order: Order,
+  wanted: number,
 ): Generator<FoundChange[]> {
   const pending: Position[] = []
   let size = Math.min(wanted, maxFetched)
-  const options = { order, isExact, isBrief: true, parts: ['offsets', 'ordinals'] } as const
+  const options = { order, isExact: false, isBrief: true, parts: ['offsets', 'ordinals'] } as const
   for (const matches of matchingRows(statements, span, selection, options)) {
     yield []
     if (matches === null) continue

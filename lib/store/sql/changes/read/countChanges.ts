@@ -1,4 +1,5 @@
 import { firstIndex } from '@/lib/core/firstIndex'
+import { minBigInt } from '@/lib/core/int64'
 import type { Numbers } from '../../../block/columns'
 import { type Kind, opOf, significanceOf } from '../../../block/kinds'
 import { fromCode, opCodes, significanceCodes } from '../../../codes'
@@ -7,8 +8,10 @@ import { namesInWord } from '../../audit/authorWords'
 import type { Statements } from '../../engine/statements'
 import { createYielder } from '../../engine/yielder'
 import type { BlockHead } from '../blocks/block'
+import { allOf } from '../blocks/buildBlock'
+import { changesOfKeys } from './keyFilter'
 import { matchingRows } from './matchingRows'
-import { type FilterParts, type Selection, type Span, selectionOf, spansOf } from './selection'
+import { type FilterParts, type Selection, type Span, selectionOf, spansOf, withKindsOfKeys } from './selection'
 
 /** Counts by the kinds of the blocks that lie within one step, and by the rows of the others. */
 
@@ -73,10 +76,13 @@ const idFields = { resource: 'resourceId', namespace: 'namespaceId', manager: 'm
 
 /** Implements `StoreReader.countChanges`. */
 export async function countChanges(parts: FilterParts, cluster: ClusterRef, filter: ChangeFilter, steps: CountSteps) {
-  const asked = selectionOf(parts, cluster, filter)
+  const spans = spansOf(parts, cluster, filter)
+  const asked = selectionOf(parts, cluster, filter, spans)
   if (asked === null) return []
   const { by = [] } = steps
-  const selection = steps.isLeftOut ? leftOutBy(asked, selectionOf(parts, cluster, withoutAuthors(filter))) : asked
+  const selection = steps.isLeftOut
+    ? leftOutBy(asked, selectionOf(parts, cluster, withoutAuthors(filter), spans))
+    : asked
   const fields = by.map((name) => idFields[name])
   /** A kind of each group. */
   const groups: Kind[] = []
@@ -90,7 +96,7 @@ export async function countChanges(parts: FilterParts, cluster: ClusterRef, filt
     return node
   }
   const grouping = { ...steps, groupOf, withAuthors: by.includes('author') }
-  const counts = await countGroups(parts.statements, spansOf(parts, cluster, filter), selection, grouping)
+  const counts = await countGroups(parts.statements, ...quickestWay(parts.statements, spans, selection), grouping)
   const described = groups.map((kind): Omit<ChangeCount, 'atMs' | 'changes'> => {
     const named = by.map((name) =>
       name === 'author'
@@ -106,6 +112,25 @@ export async function countChanges(parts: FilterParts, cluster: ClusterRef, filt
       return fields === undefined ? [] : [{ atMs, ...fields, changes }]
     }),
   )
+}
+
+/** Reading a change costs about as much as testing the keys of this many in a block. */
+const rowsPerChange = 50n
+
+/** The changes of a few keys that are a small part of the range are read through their index. */
+function quickestWay(statements: Statements, spans: Span[], asked: Selection): [Span[], Selection] {
+  const selection = withKindsOfKeys(asked)
+  const { kinds, keys } = selection
+  if (keys.ids === null || keys.verdictsOf === null) return [spans, selection]
+  const affordable = Number(
+    minBigInt(spans.reduce((sum, { from, to }) => sum + to - from, 0n) / rowsPerChange, 1_000_000n),
+  )
+  if (changesOfKeys(statements, keys.ids, affordable) === affordable) return [spans, selection]
+  const ofKeys = { sql: `AND c.key_id ${statements.dialect.inLiterals(keys.ids)}`, values: [] }
+  return [
+    spans.map((span) => ({ ...span, only: allOf(span.only, ofKeys) })),
+    { ...selection, kinds: { ...kinds, content: { ...kinds.content, index: 'change_key' } } },
+  ]
 }
 
 const withoutAuthors = ({ by: _, ...filter }: ChangeFilter): ChangeFilter => filter

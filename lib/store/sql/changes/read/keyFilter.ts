@@ -11,8 +11,8 @@ import { nameSql, selectWithResources } from '../keys'
 
 /** The histories of up to this many keys are merged. With more, reading blocks is faster. */
 const maxFewKeys = 200
-/** A name has no index. It is looked for among up to this many keys, and otherwise among those of each block. */
-const maxNamesCompared = 20_000
+/** A filter reads up to this many keys in advance, and tests the others in each block. In a long range, a name reads all. */
+const maxKeysRead = 20_000
 /** The keys of a block have few ranges of IDs, so one statement tests a whole range. */
 export const idsPerRange = 4_096
 
@@ -47,7 +47,7 @@ function withPaths({ statements, labels }: Parts, clusterId: number, resources: 
 
 export type KeyFilter = ReturnType<typeof compileKeyFilter>
 
-export function compileKeyFilter(parts: Parts, cluster: ClusterRef, filter: ChangeFilter) {
+export function compileKeyFilter(parts: Parts, cluster: ClusterRef, filter: ChangeFilter, isLong: boolean) {
   const { statements, labels } = parts
   const { dialect } = statements
   const { key, keyRange, keyPart, name, orUnnamedWriter } = filter
@@ -91,16 +91,21 @@ export function compileKeyFilter(parts: Parts, cluster: ClusterRef, filter: Chan
     const needsResources = namespaces.length > 0 && (key ?? keyRange ?? paths ?? resources[0]) === undefined
     const ofAll = () => statements.select(int('id'), selectWithResources).from('found WHERE id IS NOT NULL')
     const excluded = labels.idsOf(notResources)
-    const candidates = `key AS k WHERE k.cluster_id = ? ${indexed.sql}
+    const hasIndex = (key ?? keyRange ?? paths ?? resources[0] ?? namespaces[0]) !== undefined
+    const candidates = ` k.cluster_id = ? ${indexed.sql}
       ${needsResources ? `AND k.resource_id ${dialect.inLiterals(ofAll().all(cluster.id, cluster.id))}` : ''}
       ${among('k.resource_id', resources)} ${among('k.namespace_id', namespaces)}
       ${excluded.length === 0 ? '' : `AND coalesce(k.resource_id, 0) NOT IN (${excluded})`}`
     const values = [cluster.id, ...indexed.values]
-    if (unindexed.values.length > 0 && countUpTo(statements, candidates, values, maxNamesCompared) === maxNamesCompared)
-      return null
+    const isMany = () => countUpTo(statements, `key AS k WHERE ${candidates}`, values, maxKeysRead) === maxKeysRead
+    // Reading the table in its own order is much faster than looking up each row of an index.
+    const isScanned = unindexed.values.length > 0 && isMany()
+    if (isScanned && !isLong) return null
     const ids = statements
       .select(int('k.id'))
-      .from(`${candidates} ${unindexed.sql} LIMIT ${maxFewKeys + 1}`)
+      .from(
+        `key AS k ${isScanned && !hasIndex ? dialect.byPrimaryKey : ''} WHERE ${candidates} ${unindexed.sql} LIMIT ${maxFewKeys + 1}`,
+      )
       .all(...values, ...unindexed.values)
     return ids.length > maxFewKeys ? null : ids
   }
@@ -137,8 +142,34 @@ export function compileKeyFilter(parts: Parts, cluster: ClusterRef, filter: Chan
     return verdicts
   }
 
+  /** The kinds that the matching keys have. `isAll` is set if no other key has one of them. */
+  function kindsOfKeys() {
+    const selected = ids
+      ? term(`k.id ${dialect.inIntegers}`, JSON.stringify(ids))
+      : allOf(term('k.cluster_id = ?', cluster.id), ofKey)
+    if (ids === null && (keyRange === undefined || unindexed.values.length > 0)) return null
+    const groups = statements
+      .select({
+        resourceId: int('coalesce(resource_id, 0)'),
+        namespaceId: int('coalesce(namespace_id, 0)'),
+        keys: int('count(*)'),
+      })
+      .from(`(SELECT resource_id, namespace_id FROM key AS k WHERE true ${selected.sql} LIMIT ${maxKeysRead}) AS found
+        GROUP BY resource_id, namespace_id`)
+      .all(...selected.values)
+    const keys = groups.reduce((sum, group) => sum + group.keys, 0)
+    if (keys === maxKeysRead) return null
+    const resources = new Set(groups.map(({ resourceId }) => resourceId))
+    const namespaces = new Set(groups.map(({ namespaceId }) => namespaceId))
+    const ofKinds = `key WHERE cluster_id = ? AND resource_id ${dialect.inLiterals([...resources])}
+      AND coalesce(namespace_id, 0) ${dialect.inLiterals([...namespaces])}`
+    const isAll = !resources.has(0) && countUpTo(statements, ofKinds, [cluster.id], keys + 1) === keys
+    return { resources, namespaces, isAll: isAll && withoutUpdates.size === 0 }
+  }
+
   return {
     rest,
+    kindsOfKeys: () => (hasCondition && isLong ? kindsOfKeys() : null),
     ids,
     ofKey,
     ofChange,
@@ -147,8 +178,16 @@ export function compileKeyFilter(parts: Parts, cluster: ClusterRef, filter: Chan
 }
 
 /** Counts the rows of a FROM clause, up to a limit. */
-export const countUpTo = (statements: Statements, from: string, values: readonly unknown[], limit: number) =>
+const countUpTo = (statements: Statements, from: string, values: readonly unknown[], limit: number) =>
   statements
     .select(int('count(*)'))
     .from(`(SELECT 1 FROM ${from} LIMIT ${limit}) AS found`)
     .get(...values) ?? 0
+
+export const changesOfKeys = (statements: Statements, keyIds: readonly number[], limit: number): number =>
+  countUpTo(
+    statements,
+    `change ${statements.dialect.indexedBy('change_key')} WHERE key_id ${statements.dialect.inIntegers}`,
+    [JSON.stringify(keyIds)],
+    limit,
+  )

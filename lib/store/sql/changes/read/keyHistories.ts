@@ -1,20 +1,12 @@
-import { codeBits, markBits } from '../../../block/kinds'
-import { int } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 import type { Order } from '../blocks/blockSource'
-import { allOf, noCondition } from '../blocks/buildBlock'
-import { changeColumns, type StoredChange } from '../changeColumns'
+import type { StoredChange } from '../changeColumns'
+import { type Row, rowQueryOf } from './rowQuery'
 import type { Selection, Span } from './selection'
 
 /** The rows read per key in one batch. If only one key matches, its batches can have up to `maxBatch` rows. */
 const batchPerKey = 32
 const maxBatch = 256
-
-const withAuthor = {
-  ...changeColumns,
-  whoId: int.orNull('(SELECT who_id FROM audit_match AS m WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision)'),
-}
-type Row = StoredChange & { readonly whoId?: number | null }
 
 /**
  * Merges the histories of a few keys by (revision, ordinal), reading each in small batches on demand. The first batch
@@ -23,19 +15,15 @@ type Row = StoredChange & { readonly whoId?: number | null }
 export function* keyHistories(
   statements: Statements,
   span: Span,
-  { kinds, keys }: Selection,
+  selection: Selection,
   order: Order,
   wanted: number,
 ): Generator<StoredChange[]> {
   const { dialect } = statements
-  const keyIds = keys.ids ?? []
-  const beyond = span.after && {
-    sql: `AND (c.revision, c.ordinal) ${order === 'desc' ? '<' : '>'} (?, ?)`,
-    values: [span.after.revision, span.after.ordinal],
-  }
-  const only = allOf(beyond ?? noCondition, span.only, keys.ofChange, kinds.content.only)
+  const keyIds = selection.keys.ids ?? []
+  const { columns, only, matches } = rowQueryOf(span, selection, order)
   const select = statements
-    .select(kinds.content.withAuthors ? withAuthor : changeColumns)
+    .select(columns)
     .from(`change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
      WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision >= ? AND c.revision <= ? ${only.sql}
      ORDER BY c.revision ${order} LIMIT ?`)
@@ -59,19 +47,6 @@ export function* keyHistories(
     if (history.at === history.rows.length && !history.ended) take(history, select.all(...batchParameters(history)))
     return history.rows[history.at]
   }
-  function matches(row: Row): boolean {
-    const { resourceId, namespaceId } = row.key()
-    const verdicts = kinds.verdictsOf({
-      resourceId: resourceId ?? 0,
-      namespaceId: namespaceId ?? 0,
-      managerId: row.managerId ?? 0,
-      whoId: row.whoId ?? 0,
-      code: row.kind & codeBits,
-      marks: (row.markBits ?? 0) & markBits,
-    })
-    return ((verdicts >> kinds.situationOf(span.epoch.epoch, row.revision, row.fields().atMs)) & 1) === 1
-  }
-
   const firstBatches = statements.each(histories, (history) => [select, ...batchParameters(history)])
   for (const [at, history] of histories.entries()) take(history, firstBatches[at] ?? [])
   for (let size = Math.min(wanted, maxBatch); ; size = Math.min(4 * size, maxBatch)) {
@@ -86,7 +61,7 @@ export function* keyHistories(
       best.history.at++
       merged.push(best.row)
     }
-    yield kinds.isSelective ? merged.filter(matches) : merged
+    yield selection.kinds.isSelective ? merged.filter(matches) : merged
     if (merged.length < size) return
   }
 }

@@ -27,12 +27,35 @@ export interface Span extends RevisionRange {
   readonly after: ChangePosition | null
 }
 
+/** Reading keys in advance costs less than opening the blocks of this many revisions. */
+const longSpan = 50_000n
+
 /** Returns null if nothing can match. */
-export function selectionOf(parts: FilterParts, cluster: ClusterRef, filter: ChangeFilter): Selection | null {
-  const keys = compileKeyFilter(parts, cluster, filter)
+export function selectionOf(
+  parts: FilterParts,
+  cluster: ClusterRef,
+  filter: ChangeFilter,
+  spans: readonly Span[],
+): Selection | null {
+  const keys = compileKeyFilter(
+    parts,
+    cluster,
+    filter,
+    spans.some(({ from, to }) => to - from > longSpan),
+  )
   if (keys.ids?.length === 0) return null
   const kinds = compileKindFilter(parts, keys.rest)
   return kinds.isImpossible ? null : { kinds, keys, words: compileWordFilter(parts.statements, filter, kinds) }
+}
+
+/** Lets the kinds rule out the blocks without a selected key. A prefix such as that of all Secrets then needs no keys. */
+export function withKindsOfKeys(selection: Selection): Selection {
+  const { kinds, keys } = selection
+  const found = keys.kindsOfKeys()
+  if (found === null) return selection
+  const verdictsOf: KindFilter['verdictsOf'] = (kind) =>
+    found.resources.has(kind.resourceId) && found.namespaces.has(kind.namespaceId) ? kinds.verdictsOf(kind) : 0
+  return { ...selection, kinds: { ...kinds, verdictsOf }, keys: found.isAll ? { ...keys, verdictsOf: null } : keys }
 }
 
 /** The conditions for which blocks have no column. */

@@ -1,4 +1,4 @@
-import { significanceOf } from '../../../block/kinds'
+import { gramTypeOf } from '../../../block/grams'
 import { markTextsWith, wordsOf } from '../../../block/words'
 import type { ChangeFilter } from '../../../store'
 import type { Statements } from '../../engine/statements'
@@ -45,7 +45,7 @@ export function compileWordFilter(statements: Statements, { text, edited }: Chan
       const types = found.reduce((all, one) => all | (one[at] ?? 0), 0)
       return head.kinds
         .map((kind, index) =>
-          Number(verdicts[index] && ((types >> significanceOf(kind.code)) & 1 || (orKind?.(kind) ?? 0))),
+          Number(verdicts[index] && ((types >> gramTypeOf(kind.code)) & 1 || (orKind?.(kind) ?? 0))),
         )
         .includes(1)
     })
