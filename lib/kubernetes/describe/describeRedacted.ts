@@ -3,6 +3,7 @@
  * first. Only fingerprints, Secret entry names and sizes are returned. The last-applied annotation and Helm payloads
  * are part of the value, so they are discarded too.
  */
+
 import type { ChangeOp, Significance } from '../../contract/history/change'
 import { decodeStored } from '../decode/decodedObjectCache'
 import type { JsonObject } from '../decode/decodeObject'
@@ -15,6 +16,7 @@ import {
   readFingerprint,
 } from '../redact/fingerprint'
 import { entriesSummary } from '../redact/secretEntries'
+import { isHelmReleaseType } from '../redact/secretMetadata'
 import { describeAcrossKeys } from './acrossKeys'
 import type { ChangeToDescribe, Described } from './described'
 import { latestManager } from './managedFields'
@@ -103,7 +105,7 @@ function entriesChanged(before: Uint8Array, after: Uint8Array): string | null {
 
 /** Helm keeps a release in a single entry, whose name says nothing. It rewrites that entry with each new status. */
 function helmSummary(before: ParsedFingerprint, after: ParsedFingerprint): string | null {
-  if (after.secret?.type !== 'helm.sh/release.v1') return null
+  if (!isHelmReleaseType(after.secret?.type)) return null
   const [from, to] = [before, after].map(({ secret }) => secret?.metadata.labels?.status)
   const shown = from !== undefined && to !== undefined && from !== to ? arrow(from, to) : null
   return shown === null ? null : `Helm release status ${shown}`

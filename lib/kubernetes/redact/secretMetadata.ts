@@ -39,6 +39,10 @@ export interface SecretMetadata {
   readonly immutable?: true
 }
 
+/** Helm names the Secrets of both formats `sh.helm.release.v1.…`. */
+export const isHelmReleaseType = (type: string | undefined): boolean =>
+  type === 'helm.sh/release.v1' || type === 'helm.sh/release.v2'
+
 /** `secret` is null if the fingerprint has no metadata, as in changes recorded before database format 6. */
 export function readSecretMetadata(stored: Uint8Array): { secret: SecretMetadata | null; rest: Uint8Array } {
   if (stored[0] !== formatVersion) return { secret: null, rest: stored }

@@ -9,6 +9,7 @@ import { entriesOf, secretMetadataOf, storedFingerprintOf } from '../../history/
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { isSecretType } from '../../kubernetes/redact/embeddedSecrets'
+import { isHelmReleaseType } from '../../kubernetes/redact/secretMetadata'
 import { volumeRemarks } from '../../kubernetes/restore/boundFields'
 import { needsRecreation } from '../../kubernetes/restore/immutableFields'
 import { keepRedacted } from '../../kubernetes/restore/keepRedacted'
@@ -200,18 +201,19 @@ function redactedPart(
 }
 
 /** Advice by Secret type, for Secrets whose values a tool generates and a user cannot fill in. */
-const generatedSecrets: Readonly<Record<string, string>> = {
-  'helm.sh/release.v1':
-    "this is Helm's release history, which cannot be filled in: install the release again with Helm after the rollback",
-  'bootstrap.kubernetes.io/token': 'this is a bootstrap token: run kubeadm token create for a new one',
+function generatedSecretAdvice(type: string | undefined, name: string): string | null {
+  if (type === undefined ? name.startsWith('sh.helm.release.v1.') : isHelmReleaseType(type))
+    return "this is Helm's release history, which cannot be filled in: install the release again with Helm after the rollback"
+  return type === 'bootstrap.kubernetes.io/token'
+    ? 'this is a bootstrap token: run kubeadm token create for a new one'
+    : null
 }
 
 /** Returns a template for re-creating a deleted Secret. It is commented out, so placeholders are never applied. */
 function secretToFillIn(row: ValueRow, name: string): string {
   const secret = secretMetadataOf(row)
-  const generated =
-    generatedSecrets[secret?.type ?? (name.startsWith('sh.helm.release.v1.') ? 'helm.sh/release.v1' : '')]
-  if (generated !== undefined) return comment(generated)
+  const generated = generatedSecretAdvice(secret?.type, name)
+  if (generated !== null) return comment(generated)
   const isToken = secret?.type === 'kubernetes.io/service-account-token'
   const metadata = { name, ...(row.namespace === null ? {} : { namespace: row.namespace }), ...secret?.metadata }
   const stringData = isToken

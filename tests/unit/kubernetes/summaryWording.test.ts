@@ -57,9 +57,9 @@ it('names the first rollout restart of a template without annotations', () => {
   expect(describeObject('Deployment', ...versions).summary).toBe('rollout restarted')
 })
 
-it('describes the Secret of a Helm release by its status', () => {
+it.each(['helm.sh/release.v1', 'helm.sh/release.v2'])('describes a Secret of type %s by its status', (type) => {
   const release = (status: string) => ({
-    type: 'helm.sh/release.v1',
+    type,
     metadata: { labels: { status } },
     data: { release: btoa(status) },
   })
