@@ -124,6 +124,7 @@ const may = {
     'promql',
     'store',
   ],
+  asOf: ['core', 'contract', 'format', 'kubernetes'],
   simulation: ['core', 'etcd'],
   demo: [
     'members',
@@ -200,6 +201,7 @@ const folderOrders = {
     'operations',
     'restore',
     'changes',
+    'asOf',
     'recovery',
     'doctor',
     'summary',

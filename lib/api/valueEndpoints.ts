@@ -4,7 +4,7 @@ import type { EndpointName } from '../contract'
 // biome-ignore format: One name per line would make the list hard to scan.
 const valueEndpoints = [
   'value', 'history', 'diff', 'blame', 'compare', 'rollback', 'changes', 'allChanges', 'changeTimes', 'authors',
-  'fights', 'explain', 'effects', 'gitops', 'release', 'podConfig', 'lostWrites', 'keys',
+  'fights', 'explain', 'effects', 'gitops', 'release', 'podConfig', 'lostWrites', 'keys', 'objects',
 ] as const satisfies EndpointName[]
 
 export type ValueEndpoint = (typeof valueEndpoints)[number]

@@ -25,6 +25,8 @@ import { snapshotSource } from './snapshot/snapshotSource'
 export interface ImportOptions {
   readonly file: string
   readonly settings: ClusterRedaction & { readonly name: string }
+  /** Skips the derivation of workloads, for a database from which only objects are read. */
+  readonly withoutWorkloads?: boolean
   readonly writer: StoreWriter
   readonly reader: StoreReader
   readonly fingerprintKey: Buffer
@@ -138,15 +140,9 @@ async function record(snapshot: Snapshot, options: ImportOptions): Promise<void>
       notAfterMs,
     })
     signal.throwIfAborted()
-    await createDeriver({
-      cluster,
-      writer,
-      clock,
-      signal,
-      log,
-      ownership,
-      fingerprintKey: options.fingerprintKey,
-    }).catchUp()
+    const { fingerprintKey, withoutWorkloads } = options
+    if (!withoutWorkloads)
+      await createDeriver({ cluster, writer, clock, signal, log, ownership, fingerprintKey }).catchUp()
     signal.throwIfAborted()
     await writeArchived(cluster, status, lastRevision, options)
   })

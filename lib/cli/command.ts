@@ -36,6 +36,8 @@ export interface ArgumentSpec {
   readonly optional?: boolean
   /** The last argument can take all remaining values, as a list. */
   readonly repeats?: true
+  /** The last argument can be the list of all words after `--`, so that none of them fills an earlier argument. */
+  readonly followsDashes?: true
   readonly choices?: readonly string[]
   readonly completes?: CompletionKind
 }
@@ -67,10 +69,10 @@ type ValueOf<O> = O extends { readonly needed: true }
       : boolean
 type ArgumentOf<A> = A extends { readonly choices: readonly (infer C)[] }
   ? C
-  : A extends { readonly optional: true }
-    ? string | undefined
-    : A extends { readonly repeats: true }
-      ? string[]
+  : A extends { readonly repeats: true } | { readonly followsDashes: true }
+    ? string[]
+    : A extends { readonly optional: true }
+      ? string | undefined
       : string
 
 export type ParsedValues<S extends Pick<CommandSpec, 'arguments' | 'options'>> = {

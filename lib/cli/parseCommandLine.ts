@@ -108,9 +108,14 @@ function parseValues(args: readonly string[], spec: CommandSpec) {
     if (!option.isList && earlier !== undefined && earlier !== value) overridden.add(name)
     given[name] = option.isList ? [earlier, value].filter(Boolean).join(',') : value
   })
+  const positionals = Object.entries(spec.arguments ?? {})
+  const passedOn =
+    positionals.at(-1)?.[1].followsDashes && words.includes('--') ? words.splice(words.indexOf('--')).slice(1) : []
   parse(parser, words, `Usage: ${usageOf(spec)}`)
-  for (const [index, [name, { choices, placeholder }]] of Object.entries(spec.arguments ?? {}).entries()) {
-    const value: string | string[] | undefined = parser.processedArgs[index]
+  for (const [index, [name, { choices, placeholder, followsDashes }]] of positionals.entries()) {
+    const stray = followsDashes && parser.args[index]
+    if (stray) throw badRequest('arguments', `unexpected argument ${JSON.stringify(stray)}. Usage: ${usageOf(spec)}`)
+    const value: string | string[] | undefined = followsDashes ? passedOn : parser.processedArgs[index]
     if (value !== undefined) given[name] = typeof value === 'string' ? oneOf(choices, placeholder, value) : value
   }
   // The values are left out, because they can be credentials.

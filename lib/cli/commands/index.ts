@@ -3,6 +3,7 @@ import { acceptRole } from './acceptRole'
 import { adminLink } from './adminLink'
 import { alerts } from './alerts'
 import { analyze } from './analyze'
+import { asOf } from './asOf'
 import { authChanges } from './authChanges'
 import { backup, copy } from './backup'
 import { blame } from './blame'
@@ -71,6 +72,7 @@ export const commands: readonly Command[] = [
   history,
   keys,
   get,
+  asOf,
   diff,
   compare,
   blame,

@@ -30,6 +30,8 @@ export const queryEndpoints = [
   'lostWrites',
   'workloads',
   'drift',
+  'apiResources',
+  'objects',
   'explain',
   'alerts',
   'logLines',

@@ -143,6 +143,7 @@ import { effectsQuery, effectsResponse, explainQuery, explainResponse } from '..
 import { kindItem } from '../kubernetes/kind'
 import { leaseHoldersResponse } from '../kubernetes/leaseHolder'
 import { managerConflictsQuery, managerConflictsResponse } from '../kubernetes/managerConflict'
+import { apiResourcesQuery, apiResourcesResponse, objectsQuery, objectsResponse } from '../kubernetes/pastApi'
 import { podConfigQuery, podConfigResponse } from '../kubernetes/podConfig'
 import { problemsQuery, problemsResponse } from '../kubernetes/problem'
 import {
@@ -622,6 +623,22 @@ export const endpoints = {
     ...clusterEndpoint(routes.encryption, 'List the keys used for encryption at rest', none, encryptionResponse),
     slotPool: 'costly',
   }),
+  apiResources: readsHistory(
+    clusterEndpoint(
+      routes.apiResources,
+      'List the Kubernetes resources of a past time',
+      apiResourcesQuery,
+      apiResourcesResponse,
+    ),
+  ),
+  objects: readsHistory(
+    clusterEndpoint(
+      routes.objects,
+      'List the Kubernetes objects of one resource at a past time',
+      objectsQuery,
+      objectsResponse,
+    ),
+  ),
   podConfig: readsHistory(
     clusterEndpoint(
       routes.podConfig,

@@ -87,6 +87,8 @@ export const routes = {
   deletions: { path: '/api/v1/clusters/{cluster}/deletions', ...viewer },
   fights: { path: '/api/v1/clusters/{cluster}/fights', ...viewer },
   encryption: { path: '/api/v1/clusters/{cluster}/encryption', ...viewerOfAll },
+  apiResources: { path: '/api/v1/clusters/{cluster}/api-resources', ...viewer },
+  objects: { path: '/api/v1/clusters/{cluster}/objects', ...viewer },
   podConfig: { path: '/api/v1/clusters/{cluster}/pod-config', ...viewer },
   author: { path: '/api/v1/clusters/{cluster}/author', ...viewer },
   changeFeed: { method: 'POST', path: '/api/v1/clusters/{cluster}/change-feed', ...viewer },

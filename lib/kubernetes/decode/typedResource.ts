@@ -46,8 +46,11 @@ const maxUnabbreviatedLength = 9
 /** Abbreviates a long name for narrow displays, such as `deployments` to `deploy`. Other names are unchanged. */
 export function shortNameOf(resource: string): string {
   if (resource.length <= maxUnabbreviatedLength) return resource
-  return Object.entries(shortNames).find(([, name]) => name === resource)?.[0] ?? resource
+  return shortNamesOf(resource)[0] ?? resource
 }
+
+export const shortNamesOf = (resource: string): string[] =>
+  Object.keys(shortNames).filter((short) => shortNames[short] === resource)
 
 /** `resource` is the resource name of a recorded change, such as `deployments` or `tokens.example.io`. */
 export function matchesResource(typed: ResourceSelector, resource: string): boolean {

@@ -142,14 +142,22 @@ const unconverted: ReadonlyMap<string, string> = new Map([
   ),
 ])
 
+/** Converts only the schema, as an API server does when it reads an object. */
+export function inStableVersion(stored: JsonObject): JsonObject {
+  const successor = successors.get(`${stored.apiVersion} ${stored.kind}`)
+  return successor === undefined
+    ? stored
+    : { ...(successor.convert?.(stored) ?? stored), apiVersion: successor.version }
+}
+
 /** `live` is the current object. If it is null (deleted), the API server's stricter rules for a create apply. */
 export function toServedVersion(stored: JsonObject, live: JsonObject | null = null): Served {
   const id = `${stored.apiVersion} ${stored.kind}`
   const successor = successors.get(id)
   const remark = unconverted.get(id)
   if (successor === undefined) return applyValidationRules(stored, live, remark === undefined ? [] : [remark])
-  const { version, since, convert = (object) => object } = successor
-  return applyValidationRules({ ...convert(stored), apiVersion: version }, live, [
+  const { version, since } = successor
+  return applyValidationRules(inStableVersion(stored), live, [
     `stored as ${stored.apiVersion}; converted to ${version}, available since Kubernetes ${since}`,
   ])
 }

@@ -127,6 +127,8 @@ export async function busyRequests(get, { withPairs = true } = {}) {
       { key: deployment, undo: 'editRevision' },
       { namespace: 'shop', at: 'hourAgo' },
     ],
+    '/api-resources': [{}, { at: 'hourAgo' }],
+    '/objects': [{ prefix: '/registry/pods/' }, { prefix: '/registry/events/shop/', at: 'hourAgo' }],
     '/pod-config': [{}, { stale: 'true' }, { namespace: 'shop' }],
     '/author': [{ revision: 'editRevision' }],
     '/effects': [{ revision: 'editRevision' }, { revision: 'lateRevision' }],

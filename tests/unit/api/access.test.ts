@@ -128,6 +128,7 @@ const inputs: Partial<Record<EndpointName, { query?: Record<string, string>; bod
   diff: { query: { key: 'app/flags', from: '5' } },
   blame: { query: { key: 'app/flags' } },
   compare: { query: { from: '5' } },
+  objects: { query: { prefix: '/registry/pods/' } },
   podConfig: { query: { namespace: 'shop' } },
   author: { query: { revision: '5' } },
   effects: { query: { revision: '5' } },

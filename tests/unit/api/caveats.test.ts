@@ -67,6 +67,7 @@ it('has caveats in every route that reads history', async () => {
     { key, at: '3' },
     { from: '3' },
     { q: 'web' },
+    { prefix: '/registry/pods/' },
     { revision: '7' },
     { id: '7' },
     { metric: 'up' },

@@ -129,6 +129,7 @@ const queries: Partial<Record<EndpointName, Record<string, string>[]>> = {
   diff: [{ key, from: '2' }],
   compare: [{ from: '2' }],
   rollback: [{ key, at: '2' }],
+  objects: [{ prefix: '/registry/configmaps/' }, { prefix: '/registry/configmaps/bank/' }],
   podConfig: [{ namespace: 'bank' }],
   release: [{ namespace: 'bank', name: 'web' }],
   author: [{ revision: '3' }],

@@ -79,6 +79,7 @@ const lists: [EndpointName, Record<string, string>, Record<string, string>?][] =
   ['search', { q: 'config', limit: '100' }],
   ['keys', { limit: '1000' }],
   ['keys', { limit: '7', q: 'shop' }],
+  ['objects', { prefix: '/registry/pods/', limit: '3' }],
   ['compare', { from: '', to: 'now', limit: '200' }],
   ['export', { format: 'ndjson' }],
   ['export', { format: 'yaml' }],
@@ -219,6 +220,8 @@ describe('a caller limited to one namespace', () => {
       'changeOperation',
       'deletions',
       'fights',
+      // This is tested in cli/asOf.test.ts.
+      'apiResources',
       // This is tested in history/drift.test.ts.
       'drift',
       // The following endpoints are tested in workloads/health.test.ts.

@@ -141,6 +141,7 @@ describe('JSON endpoints', () => {
     ['drift', {}],
     ['encryption', {}],
     ['podConfig', {}],
+    ['objects', { prefix: '/registry/pods/' }],
     ['compare', { from: '2' }],
     ['compare', { from: '12', to: '1', prefix: 'app/', limit: '2' }],
     ['verify', {}],

@@ -34,6 +34,7 @@ const guides: Readonly<Record<string, string>> = {
   connect: '[Connecting a cluster](../operations/connecting.md)',
   report: '[Reports](../guides/incidents.md#reports)',
   analyze: '[Importing data](../guides/importing.md#analyze-files-without-a-server)',
+  'as-of': '[kubectl at a past time](../guides/as-of.md)',
   rollback: '[Rolling back](../guides/rollback.md)',
   export: '[Rolling back](../guides/rollback.md)',
   'compare-copies': '[Recover a broken cluster](../guides/recovery.md#choose-among-the-survivors)',
