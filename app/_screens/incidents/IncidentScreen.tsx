@@ -18,6 +18,7 @@ import { leaderMoveText } from '@/lib/format/leaderMove'
 import { presentStep } from '@/lib/format/presentStep'
 import { needsRecovery } from '@/lib/format/recovery/needsRecovery'
 import { severityTone } from '@/lib/format/severity'
+import { AsOfPanel } from '../AsOfPanel'
 import { SilenceIncident } from '../alerts/silences/SilenceIncident'
 import { ExpensiveRequestsPanel } from '../members/log/ExpensiveRequestsPanel'
 import { LogLinesPanel } from '../members/log/LogLinesPanel'
@@ -98,6 +99,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
       <Folded value>
         <IncidentHistory incident={incident} />
         <IncidentChanges incident={incident} />
+        <AsOfPanel cluster={cluster} point={{ at: incident.from }} when="at the start" namespace={null} />
         <IncidentNotes cluster={cluster} incident={incident} />
         {incident.leaderChanges.length > 0 && (
           <Panel title="Leader changes" note={incident.leaderChanges.length}>

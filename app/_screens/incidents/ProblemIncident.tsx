@@ -12,6 +12,7 @@ import { objectName, shownSteps } from '@/lib/format/explanation'
 import { incidentDuration } from '@/lib/format/incident'
 import { fixHeading, noFixText, withoutSubject } from '@/lib/format/problem'
 import { severityTone } from '@/lib/format/severity'
+import { AsOfPanel } from '../AsOfPanel'
 import { NoCauseRows, StepRow } from '../explanation/CausePanel'
 import { RemedyRow } from '../explanation/RemedyRow'
 import { IncidentNotes } from './IncidentNotes'
@@ -67,6 +68,12 @@ export function ProblemIncident({ cluster, incident, problem }: Props & { readon
           ))}
         </ol>
       </Panel>
+      <AsOfPanel
+        cluster={cluster}
+        point={{ at: incident.from }}
+        when="at the start"
+        namespace={problem.objects[0]?.namespace ?? null}
+      />
       <IncidentNotes cluster={cluster} incident={incident} />
     </div>
   )

@@ -20,6 +20,7 @@ import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { printKeyName } from '@/lib/core/text/printedKey'
 import { hasVersion } from '@/lib/format/changeLabels'
 import { onlyChangeBetween } from '@/lib/format/undoable'
+import { AsOfPanel } from '../../AsOfPanel'
 import { CausePanel } from '../../explanation/CausePanel'
 import { WhatChangedPanel } from '../../explanation/WhatChangedPanel'
 import { AlertOnFilters } from '../filters/AlertOnFilters'
@@ -28,6 +29,7 @@ import { objectNameParts } from '../objectNames'
 import { ConfigAtStart } from './ConfigAtStart'
 import { DiffPanel } from './DiffPanel'
 import { NearbyChangesPanel } from './NearbyChangesPanel'
+import { pointOfVersion } from './pointOfVersion'
 import { TrackPanel } from './TrackPanel'
 import { useVersionSelection } from './useVersionSelection'
 import { useAutoLoadOlder, useRemoved, useVersions } from './useVersions'
@@ -98,6 +100,7 @@ function KeyHistory({ cluster, named }: { cluster: string; named: KeyName }) {
           <VersionsPanel cluster={cluster} log={log} removed={removed} selection={selection} />
           <ConfigAtStart cluster={cluster} named={newest} />
           <NearbyChangesPanel cluster={cluster} version={selection.compared.to} />
+          <VersionAsOf cluster={cluster} versions={versions} version={selection.compared.to} />
         </div>
       </div>
     </div>
@@ -139,6 +142,20 @@ function ExportVersion({ cluster, named, version }: { cluster: string; named: Ke
   if (version === null || version.op === 'delete') return null
   const when = `at ${formatTimestamp(Date.parse(version.at), serverNowMs())}`
   return <ExportLinks cluster={cluster} what={named} at={version.revision} epoch={version.epoch} when={when} />
+}
+
+function VersionAsOf(props: { cluster: string; versions: readonly Change[]; version: Change | null }) {
+  const { cluster, versions, version } = props
+  if (version?.resource == null || version.name === null || !isKubernetesObject(version)) return null
+  return (
+    <AsOfPanel
+      cluster={cluster}
+      point={pointOfVersion(versions, version)}
+      when={version.op === 'delete' ? 'before the deletion' : 'the selected version'}
+      object={{ type: version.resource, name: version.name }}
+      namespace={version.namespace}
+    />
+  )
 }
 
 interface RollBackVersionProps {

@@ -18,6 +18,7 @@ import { LoadingState, queryState, StaleNote } from '@/app/_ui/States'
 import type { WorkloadName, WorkloadResponse } from '@/lib/contract'
 import { objectHref, screenHref } from '@/lib/contract/plain'
 import { durationSince } from '@/lib/core/time/fittedRange'
+import { AsOfPanel } from '../../AsOfPanel'
 import { CausePanel } from '../../explanation/CausePanel'
 import { useExplanation } from '../../explanation/useExplanation'
 import { WhatChangedPanel } from '../../explanation/WhatChangedPanel'
@@ -212,9 +213,24 @@ function WorkloadDetails({ cluster, which, workload, stale, onAllRollouts }: Wor
           {workload.config.length > 0 && <ConfigPanel cluster={cluster} config={workload.config} />}
           {workload.autoscaler !== null && <AutoscalerPanel cluster={cluster} autoscaler={workload.autoscaler} />}
           {workload.volumes.length > 0 && <VolumesPanel cluster={cluster} volumes={workload.volumes} />}
+          <WorkloadAsOf cluster={cluster} workload={workload} />
         </div>
       </div>
     </div>
+  )
+}
+
+function WorkloadAsOf({ cluster, workload }: { cluster: string; workload: WorkloadResponse }) {
+  const { kind, group, name, namespace, revision, epoch, current, deletedAt } = workload
+  const isDeleted = current === null && deletedAt !== null
+  return (
+    <AsOfPanel
+      cluster={cluster}
+      point={isDeleted ? { at: new Date(Date.parse(deletedAt) - 1).toISOString() } : { at: revision, epoch }}
+      when={isDeleted ? 'before the deletion' : 'at the end of the range'}
+      object={{ type: group === '' ? kind : `${kind}.${group}`, name }}
+      namespace={namespace}
+    />
   )
 }
 
