@@ -4,6 +4,7 @@ import { median } from '../../../lib/core/median'
 import { mainScreens } from '../../support/browser/screenCost'
 import { agedName } from '../../support/history/agedHistory'
 import { startPostgres } from '../../support/postgresql/postgresServer'
+import { asOfFigures } from '../asOf'
 import { clickFigures, timeFirstClicks, timeLoads } from '../firstClicks'
 import { type BusyDatabase, busyDatabases } from '../history/busyDatabase'
 import { type Timed, timeRequests } from '../history/timeRequests'
@@ -47,6 +48,7 @@ async function* history(bench: Bench, engine: string, postgresql?: string): Figu
   const failures = new Set([...large.at(-1), ...small].flat().flatMap(({ failure }) => failure ?? []))
   for (const failure of failures) console.error(`  ${failure}`)
   yield* requestFigures(title, large, small)
+  if (only.test('as-of')) yield* await asOfFigures(title, databases, 'now', 'shop')
   if (only.test('screens')) {
     const url = (address: string) => `${address}/c/${agedName}`
     const results = await inTurn(databases, rounds, async ({ version, env }) => {

@@ -4,6 +4,7 @@ import { mainScreens } from '../../support/browser/screenCost'
 import { startEtcd } from '../../support/etcd/etcdServer'
 import type { Product } from '../../support/product/product'
 import { until } from '../../support/until'
+import { asOfFigures } from '../asOf'
 import { clickFigures, timeFirstClicks } from '../firstClicks'
 import { applicationOf, changeLargeCluster, loadLargeCluster } from '../largeCluster'
 import { processesUnder, retryAfterExit, totalPssMiB } from '../measure'
@@ -50,6 +51,11 @@ export async function* large({ versions, defer }: Bench): Figures {
   await together(products, 1, async (product) => untilDerived(product, await changeWorkload()))
   // This gives the deriver the time to write its checkpoint.
   await sleep(settleSeconds(15) * 1000)
+  const databases = products.map(({ databaseUrl }, at) => ({
+    version: versions[at],
+    env: { DATABASE_URL: databaseUrl },
+  }))
+  yield* await asOfFigures(title, databases, 'now', 'team-7')
   const visits = await together(products, rounds, async (product) => {
     await product.stop()
     const startedMs = performance.now()
