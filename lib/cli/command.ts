@@ -36,6 +36,8 @@ export interface ArgumentSpec {
   readonly optional?: boolean
   /** The last argument can take all remaining values, as a list. */
   readonly repeats?: true
+  /** A time such as `-1h` is then not taken for an option. */
+  readonly isTime?: true
   /** The last argument can be the list of all words after `--`, so that none of them fills an earlier argument. */
   readonly followsDashes?: true
   readonly choices?: readonly string[]

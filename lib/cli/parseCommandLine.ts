@@ -111,7 +111,8 @@ function parseValues(args: readonly string[], spec: CommandSpec) {
   const positionals = Object.entries(spec.arguments ?? {})
   const passedOn =
     positionals.at(-1)?.[1].followsDashes && words.includes('--') ? words.splice(words.indexOf('--')).slice(1) : []
-  parse(parser, words, `Usage: ${usageOf(spec)}`)
+  const takesTime = positionals.some(([, { isTime }]) => isTime)
+  parse(parser, takesTime ? words.map((word) => word.replace(/^-\d/, 'now$&')) : words, `Usage: ${usageOf(spec)}`)
   for (const [index, [name, { choices, placeholder, followsDashes }]] of positionals.entries()) {
     const stray = followsDashes && parser.args[index]
     if (stray) throw badRequest('arguments', `unexpected argument ${JSON.stringify(stray)}. Usage: ${usageOf(spec)}`)

@@ -16,6 +16,7 @@ export const asOf = command(
         placeholder: 'REV|TIME',
         help: 'a revision (12345) or a time (03:00, 1h, 2026-01-31 14:00); optional with --snapshot',
         optional: true,
+        isTime: true,
       },
       program: {
         placeholder: '-- COMMAND...',

@@ -132,6 +132,7 @@ describe('an invalid request', () => {
 
 describe('a request for something that does not exist', () => {
   const needed: Partial<Record<EndpointName, Record<string, string>>> = {
+    objects: { prefix: '/registry/pods/' },
     series: { metric: 'up' },
     search: { q: 'web' },
     value: { key: 'a' },

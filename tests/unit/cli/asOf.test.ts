@@ -337,6 +337,7 @@ describe('a recorded cluster', () => {
     [['7', '--', 'no-such-program'], 127, 'Cannot run no-such-program: command not found'],
     [['7', 'kubectl'], 2, 'unexpected argument "kubectl". Usage: etcdscope as-of [REV|TIME] [-- COMMAND...]'],
     [['--', 'kubectl'], 2, 'Name a time, a revision or --snapshot'],
+    [['-100y', '--', 'true'], 3, 'does not cover 19'],
     [['soon'], 2, 'REV|TIME must be a time'],
     [['--snapshot', 'a.db', '-c', 'prod'], 2, '--cluster cannot be combined with --snapshot'],
   ])('as-of %j ends with %i', async (args, code, message) => {
