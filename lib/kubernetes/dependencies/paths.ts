@@ -3,9 +3,18 @@ import { differences } from '../describe/differences'
 
 /** Reads nested fields by a dotted path. A list along the path contributes all of its elements. */
 export function valuesAt(parent: unknown, path: string): unknown[] {
-  return path
-    .split('.')
-    .reduce<unknown[]>((found, name) => found.flatMap((one) => (isJsonObject(one) ? (one[name] ?? []) : [])), [parent])
+  // `flatMap` takes several times as long, and a table of all Pods makes a million calls.
+  let found = [parent]
+  for (const name of path.split('.')) {
+    const next: unknown[] = []
+    for (const one of found) {
+      const value = isJsonObject(one) ? one[name] : undefined
+      if (Array.isArray(value)) for (const element of value) next.push(element)
+      else if (value != null) next.push(value)
+    }
+    found = next
+  }
+  return found
 }
 
 export const objectsIn = (parent: unknown, path: string): JsonObject[] => valuesAt(parent, path).filter(isJsonObject)
