@@ -38,6 +38,7 @@ const requirements = (): Requirement[] => [
   ['haproxy', 'HAProxy', isInstalled('haproxy'), install('haproxy')],
   ['tinyproxy', 'Tinyproxy', isInstalled('tinyproxy'), install('tinyproxy-bin', 'tinyproxy')],
   ['helm', 'Helm', isInstalled('helm'), conda('helm', 'kubernetes-helm')],
+  ['k9s', 'k9s', isInstalled('k9s'), conda('k9s', 'k9s')],
   ['prometheus', 'Prometheus and promtool', isInstalled('prometheus', 'promtool'), install('prometheus')],
   [
     'alertmanager',

@@ -66,6 +66,7 @@ const finders = {
   patroni: () => findAll('patroni')[0],
   patronictl: () => findAll('patronictl')[0],
   helm: () => findAll('helm')[0],
+  k9s: () => findAll('k9s')[0],
   actionlint: () => findAll('actionlint')[0],
   nginx: () => findAll('nginx')[0],
   haproxy: () => findAll('haproxy')[0],
