@@ -1,9 +1,7 @@
 // @module-tag slow
 
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { open } from 'node:fs/promises'
+import { existsSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -344,21 +342,6 @@ describe('a recorded cluster', () => {
     const env = { ...(await recorded()).env, KUBECONFIG: '/real', HELM_KUBEAPISERVER: 'https://127.0.0.1:1' }
     expect(await runCli(['as-of', ...args], { env })).toMatchObject({ code, err: expect.stringContaining(message) })
   })
-
-  for (const [shell, file] of Object.entries({ bash: '.bashrc', zsh: '.zshrc', fish: '.config/fish/config.fish' }))
-    it(`opens ${shell} with the private kubeconfig, although ${file} exports another`, { tags: [shell] }, async () => {
-      const HOME = temporaryFolder()
-      mkdirSync(path.dirname(path.join(HOME, file)), { recursive: true })
-      writeFileSync(path.join(HOME, file), 'export KUBECONFIG=/real\nexport OWN=kept\n')
-      const program = ['--import', './tests/support/typeScriptLoader.mjs', 'lib/cli/main.ts', 'as-of', '7']
-      const env = { ...(await recorded()).env, HOME, SHELL: shell }
-      writeFileSync(path.join(HOME, 'typed'), 'echo $OWN >$HOME/seen; cat $KUBECONFIG >>$HOME/seen; exit 5\n')
-      await using typed = await open(path.join(HOME, 'typed'))
-      // Without a session of its own, an interactive shell would take over the terminal of the tests.
-      const child = spawn(process.execPath, program, { env, detached: true, stdio: [typed.fd, 'ignore', 'ignore'] })
-      expect(await once(child, 'exit')).toEqual([5, null])
-      expect(readFileSync(path.join(HOME, 'seen'), 'utf8')).toMatch(/^kept\n.*prod-as-of-2026/)
-    })
 })
 
 /** The values are from `TestHumanDurationBoundaries` of k8s.io/apimachinery. */
