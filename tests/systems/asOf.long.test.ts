@@ -65,8 +65,8 @@ async function outputsOf(before: readonly string[], env: object): Promise<Record
   )
 }
 
-async function untilRecorded(revision: string): Promise<void> {
-  for (const name of clusters)
+async function untilRecorded(revision: string, names = clusters): Promise<void> {
+  for (const name of names)
     await until(`${name} to record ${revision}`, async () => {
       const response = await fetch(`${product.address}/api/v1/clusters/${name}/keys?at=${revision}&limit=1`)
       return response.ok && (await stateOf(name)).state === 'live'
@@ -183,7 +183,8 @@ it('serves redacted objects that a real API server rejects', async () => {
   await kubectl('create secret generic pin --from-literal=pin=1234')
   await kubectl('create configmap plain --from-literal=mode=live')
   await kubectl('create configmap login --from-literal=url=postgres://shop:Xk29vLq81mZp@db/shop')
-  await untilRecorded(await head())
+  // The recording through the API server is still reconnecting, and can have this revision in a gap.
+  await untilRecorded(await head(), ['direct'])
   const apply = async (object: string, ...verb: string[]) => {
     const asOf = [
       process.execPath,
