@@ -9,7 +9,7 @@ import { changesOfKeys } from './keyFilter'
 import { keyHistories } from './keyHistories'
 import { matchingRows } from './matchingRows'
 import { type Row, rowQueryOf } from './rowQuery'
-import { type Selection, type Span, selectionOf, spansOf, withKindsOfKeys } from './selection'
+import { type Selection, type Span, selectionOf, spansOf, withKindsOfKeys, worthReadingByKey } from './selection'
 
 /** Lists filtered changes. It merges the histories of a few keys, or finds the positions in blocks. */
 
@@ -66,7 +66,10 @@ function readsByKeys(statements: Statements, filter: ChangeFilter, { kinds, keys
   if (keys.ids === null || filter.edited !== undefined) return false
   if (!kinds.isSelective && !filter.text) return true
   if (spans.every(({ from, to }) => to - from < 4 * busyChanges)) return true
-  return changesOfKeys(statements, keys.ids, busyChanges) < busyChanges
+  // SQL cannot pass over the changes that fail these conditions.
+  const decodesEach = (filter.text ?? filter.by ?? filter.user ?? filter.author) !== undefined
+  const limit = decodesEach ? busyChanges : Math.max(busyChanges, worthReadingByKey(spans))
+  return changesOfKeys(statements, keys.ids, limit) < limit
 }
 
 /** The span's condition lists the revisions. The sums keep the planner from scanning the range between them. */

@@ -1,5 +1,4 @@
 import { firstIndex } from '@/lib/core/firstIndex'
-import { minBigInt } from '@/lib/core/int64'
 import type { Numbers } from '../../../block/columns'
 import { type Kind, opOf, significanceOf } from '../../../block/kinds'
 import { fromCode, opCodes, significanceCodes } from '../../../codes'
@@ -11,7 +10,15 @@ import type { BlockHead } from '../blocks/block'
 import { allOf } from '../blocks/buildBlock'
 import { changesOfKeys } from './keyFilter'
 import { matchingRows } from './matchingRows'
-import { type FilterParts, type Selection, type Span, selectionOf, spansOf, withKindsOfKeys } from './selection'
+import {
+  type FilterParts,
+  type Selection,
+  type Span,
+  selectionOf,
+  spansOf,
+  withKindsOfKeys,
+  worthReadingByKey,
+} from './selection'
 
 /** Counts by the kinds of the blocks that lie within one step, and by the rows of the others. */
 
@@ -114,17 +121,12 @@ export async function countChanges(parts: FilterParts, cluster: ClusterRef, filt
   )
 }
 
-/** Reading a change costs about as much as testing the keys of this many in a block. */
-const rowsPerChange = 50n
-
 /** The changes of a few keys that are a small part of the range are read through their index. */
 function quickestWay(statements: Statements, spans: Span[], asked: Selection): [Span[], Selection] {
   const selection = withKindsOfKeys(asked)
   const { kinds, keys } = selection
   if (keys.ids === null || keys.verdictsOf === null) return [spans, selection]
-  const affordable = Number(
-    minBigInt(spans.reduce((sum, { from, to }) => sum + to - from, 0n) / rowsPerChange, 1_000_000n),
-  )
+  const affordable = worthReadingByKey(spans)
   if (changesOfKeys(statements, keys.ids, affordable) === affordable) return [spans, selection]
   const ofKeys = { sql: `AND c.key_id ${statements.dialect.inLiterals(keys.ids)}`, values: [] }
   return [

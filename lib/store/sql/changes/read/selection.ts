@@ -58,6 +58,13 @@ export function withKindsOfKeys(selection: Selection): Selection {
   return { ...selection, kinds: { ...kinds, verdictsOf }, keys: found.isAll ? { ...keys, verdictsOf: null } : keys }
 }
 
+/** Reading a change through its key costs about as much as testing the keys of this many in a block. */
+const rowsPerChange = 50n
+
+/** How many changes of a few keys are read sooner through their index than through the blocks of these spans. */
+export const worthReadingByKey = (spans: readonly Span[]): number =>
+  Number(minBigInt(spans.reduce((sum, { from, to }) => sum + to - from, 0n) / rowsPerChange, 1_000_000n))
+
 /** The conditions for which blocks have no column. */
 function rareConditions({ statements, labels }: FilterParts, filter: ChangeFilter): SqlCondition[] {
   const { inIntegers, inLiterals } = statements.dialect
