@@ -63,8 +63,10 @@ it('reads no more rows for a small answer when the history is three times as lon
   expect(long.size).toBeGreaterThan(350)
   expect(growing.filter(({ name }) => !Object.values(mayGrow).some((pattern) => pattern.test(name)))).toEqual([])
   for (const [reason, pattern] of Object.entries(mayGrow))
-    expect.soft(
-      growing.some(({ name }) => pattern.test(name)),
-      reason,
-    ).toBe(true)
+    expect
+      .soft(
+        growing.some(({ name }) => pattern.test(name)),
+        reason,
+      )
+      .toBe(true)
 })
