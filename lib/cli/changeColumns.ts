@@ -1,7 +1,7 @@
 import type { Change } from '../contract'
 import { foundLater } from '../format/changeLabels'
 import { estimatedMark, estimatedTimeMeaning } from '../format/estimatedTime'
-import { matchFirst } from '../format/matchedLine'
+import { matchedLine } from '../format/matchedLine'
 import { formatTimestamp, zoneOffsetMs } from '../format/units'
 import type { TerminalColumn } from './terminal/table'
 import type { Tone } from './terminal/terminal'
@@ -27,8 +27,8 @@ export const timeColumn = {
 /** The mark comes first, because a narrow screen cuts the end. */
 export const changeColumn: TerminalColumn<Change> = {
   head: 'CHANGE',
-  text: ({ summary, matchedLine, origin }) =>
-    `${origin === 'resync' ? `[${foundLater.label}] ` : ''}${matchedLine === undefined ? summary : matchFirst(matchedLine)}`,
+  text: ({ summary, match, origin }) =>
+    `${origin === 'resync' ? `[${foundLater.label}] ` : ''}${match === undefined ? summary : matchedLine(match)}`,
   note: ({ origin }) => (origin === 'resync' ? `[${foundLater.label}] ${foundLater.meaning}` : null),
   tone: changeTone,
   minWidth: 20,

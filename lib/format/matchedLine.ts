@@ -1,7 +1,10 @@
-const maxPathLength = 32
+import type { Change } from '../contract'
 
-/** Shortens the path of a matched line from its start, because a narrow column cuts the end, where the value is. */
-export function matchFirst(line: string): string {
+const maxPathLength = 32
+const signs = { added: '+', removed: '−', changed: '~' }
+
+/** The path is shortened from its start, because a narrow column cuts the end, where the value is. */
+export function matchedLine({ line, was }: NonNullable<Change['match']>): string {
   const end = line.indexOf(': ')
-  return end > maxPathLength ? `…${line.slice(end - maxPathLength + 1).toWellFormed()}` : line
+  return `${signs[was]} ${end > maxPathLength ? `…${line.slice(end - maxPathLength + 1).toWellFormed()}` : line}`
 }

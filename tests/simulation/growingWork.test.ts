@@ -15,17 +15,13 @@ const minutes = [120, 360]
 
 /** Each of these must still grow, so that an entry is removed when it is no longer needed. */
 const mayGrow = {
-  'A report lists up to 200 events, and reads each value through the deltas of its key': /^(\/api\/v1)?\/report /,
   'A summary groups up to 300 edits by their values': /^\/api\/v1\/summary .*whole/,
   'They read up to 10,000 or 20,000 changes': /^\/(authors |fights whole|(restore-preview|recovery) .*earlyRevision)/,
-  'A search examines whole summary pages, until it has a page of matches': /(name|key)=\S*node-0 q=renew/,
   "The first search for drift reads up to 200,000 of people's edits": /^\/drift$/,
   'They add up the whole range':
     /^(\/activity by=(key|prefix).* whole|\/clients whole|backtest of (all|writes)|\/retention\/preview)/,
   'Counts by user or key need each match':
     /^\/change-times (name=node-0|key=\S+node-0|user=system|author=kubelet|op=delete) whole/,
-  'Both filters match much, and no index shows that they never match together':
-    /^\/changes (\S+ user=system|user=system (q|significance|op)=\S+|(people=true|op=delete|significance=spec,metadata) q=renew)$/,
 }
 
 it('reads no more rows for a small answer when the history is three times as long', async () => {

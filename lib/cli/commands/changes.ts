@@ -118,11 +118,13 @@ export const changes = queryCommand(
     if (follow && values.to !== undefined) throw badRequest('--to', '--follow cannot be used with --to.')
 
     const range = { from: parseTimeOption(values.from, 'from'), to: parseTimeOption(values.to, 'to') }
+    let isSearchCut = false
     const noteLimit = <T extends ResponseOf<'changes'>>(page: T): T => {
       const { search, items, caveats } = page
       source.report(caveats.filter(({ kind }) => kind !== 'limit' || !values['search-all']))
       if (search === undefined) return page
       if (!values['search-all']) {
+        isSearchCut = true
         terminal.note('To continue, add --search-all.')
         return page
       }
@@ -148,7 +150,7 @@ export const changes = queryCommand(
     }
     const noteRest = (isEmpty: boolean) => {
       if (rewritten?.note) terminal.note(rewritten.note)
-      else if (isEmpty) terminal.note(noChangesNote)
+      else if (isEmpty && !isSearchCut) terminal.note(noChangesNote)
     }
     if (isAllClusters) {
       const limit = Number(values.limit ?? (values.from === undefined ? defaultLimit : maxBufferedChanges))

@@ -202,7 +202,7 @@ export const tools: Readonly<Record<string, Tool>> = {
       op: text('Comma-separated values of create, update and delete.'),
       manager: text('Comma-separated field managers, such as helm.'),
       user: text('Text in the user name from the audit log.'),
-      q: text('Text in the key, the author or an edited line. matchedLine has the line that matched.'),
+      q: text('Text in the key, the author or an edited line. match has the line that matched.'),
       significance: z
         .string()
         .default('spec,metadata')

@@ -65,7 +65,13 @@ export const change = z.object({
     .optional()
     .describe('True if the value is readable except for credentials that an admin can open.'),
   summary: z.string(),
-  matchedLine: z.string().optional().describe('The edited line in which `q` was found, cut around the match.'),
+  match: z
+    .object({
+      line: z.string().describe('It is cut around the match.'),
+      was: z.enum(['added', 'removed', 'changed']).describe('With changed, the old line matches too.'),
+    })
+    .optional()
+    .describe('The edited line in which `q` was found.'),
   marks: z
     .array(z.enum(changeMarks))
     .readonly()

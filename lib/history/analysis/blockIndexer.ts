@@ -85,8 +85,8 @@ export class BlockIndexer {
     const isAfterBulky = Math.abs(row.atMs - (this.#bulkyMs.get(key) ?? -Infinity)) < rewrittenWithinMs
     if (isAfterBulky && row.op === 'update' && row.valueBytes > bulkyLength) return null
     try {
-      const { lines, previousMs } = await editedLines(this.reader, this.cluster, row)
-      const words = wordsOfLines(lines)
+      const { linesOf, previousMs } = await editedLines(this.reader, this.cluster, row)
+      const words = wordsOfLines(linesOf())
       const isRewritten = row.op === 'update' && row.atMs - (previousMs ?? 0) < rewrittenWithinMs
       if (!isRewritten || words.length <= bulkyLength) return words
       this.#bulkyMs.set(key, row.atMs, key.length)

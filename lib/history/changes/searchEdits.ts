@@ -1,3 +1,4 @@
+import type { Change } from '../../contract'
 import type { ChangeFilter, ChangeRow, ClusterRow, StoreReader } from '../../store/store'
 import { mapInBatches } from '../common/mapInBatches'
 import { matchText, searchedEdits } from './changedText'
@@ -7,8 +8,7 @@ import { patternOf, termsOf } from './searchedLines'
 /** Searches the lines that changes edited. The index names candidates, and the caller's reader decides (ADR 0280). */
 
 export interface FoundChange extends ChangeRow {
-  /** The edited line that a search matched. */
-  readonly matchedLine?: string
+  readonly match?: Change['match']
 }
 
 export interface FoundChanges {
@@ -77,15 +77,15 @@ export async function searchEdits(
       const some = affordable.splice(0, Math.max(page.limit - rows.length, minChecked))
       const matches = await mapInBatches(some, async (row) => ({
         row,
-        match: await matchText(reader, cluster, row, unmatched(row)),
+        result: await matchText(reader, cluster, row, unmatched(row)),
       }))
-      for (const { row, match } of matches) {
+      for (const { row, result } of matches) {
         // A hidden value is a candidate only for a correct guess, so it must not decide where the search stops.
-        if (!match.isMatch && match.isMasked) continue
+        if (!result.isMatch && result.isMasked) continue
         if (!row.isUnindexed && indexedLeft <= 0)
           return { rows, unsearched: unsearched && compare(unsearched, row, page) < 0 ? unsearched : row }
         if (!row.isUnindexed) indexedLeft -= costOf(row)
-        if (match.isMatch) rows.push(match.line === null ? row : { ...row, matchedLine: match.line })
+        if (result.isMatch) rows.push(result.match ? { ...row, match: result.match } : row)
         if (rows.length === page.limit) return { rows, unsearched }
       }
     }

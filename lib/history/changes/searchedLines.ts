@@ -8,17 +8,26 @@ import { orderSuffix } from '../values/structuralDiff'
 /** Marks a parsed number, whose notation is lost. `1.50` must find the number 1.5, but not the version `1.5`. */
 const endOfNumber = '\0'
 
-/** Lists the changed lines of one field, each with its path. An object stands for all of its fields. */
-export function listLines(path: string, before: unknown, after: unknown): string[] {
+/**
+ * Lists the changed lines of one field, each with its path. An object stands for all of its fields. `only` selects the
+ * lines of one version.
+ */
+export function listLines(path: string, before: unknown, after: unknown, only?: 'added' | 'removed'): string[] {
   // `base64` holds a binary value. kubectl's annotation repeats the whole object, including what did not change.
   if (path === 'base64' || path.includes('last-applied-configuration')) return []
   // A new order lists elements that were not edited.
   if (path.endsWith(orderSuffix)) return [path]
   if (typeof before === 'string' && typeof after === 'string') {
-    const { removed, added } = changedLines(before, after)
-    return [path, ...[...removed, ...added].flatMap((line) => [line.path, `${path}: ${line.text}`])]
+    const changed = changedLines(before, after)
+    return [
+      path,
+      ...(only ? changed[only] : [...changed.removed, ...changed.added]).flatMap((line) => [
+        line.path,
+        `${path}: ${line.text}`,
+      ]),
+    ]
   }
-  return [before, after].flatMap((value) => {
+  return (only ? [only === 'added' ? after : before] : [before, after]).flatMap((value) => {
     if (typeof value === 'string') return listLines(path, '', value)
     if (Array.isArray(value)) return [path, ...value.flatMap((item) => listLines(path, undefined, item))]
     if (typeof value === 'number') return [`${path}: ${value}${endOfNumber}`]

@@ -66,7 +66,7 @@ export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Pr
   for (const { cluster, filter, unsearched } of searches.filter(({ cluster }) => isExpected(cluster, input)))
     await ofCluster(scope, cluster.name, async (own) => {
       await readsChanges(own, cluster, filter, more ? last?.row.atMs : undefined)
-      if (unsearched) searchStoppedAt(own, unsearched.atMs)
+      if (unsearched) searchStoppedAt(own, unsearched.atMs, 'desc')
     })
   const lastPositions = logs.flatMap(({ cluster, position }) =>
     position === null ? [] : [[cluster.id, ...partsOf(position)] as const],
@@ -179,7 +179,7 @@ async function itemsOf(scope: Scope, listed: readonly ClusterChangeRow[]): Promi
     const kinds = await kindNames(scope, cluster)
     const byOf = await authorsOf(scope, cluster, rows)
     for (const row of rows)
-      items.set(row, { cluster: cluster.name, ...changeItem(row, kinds, byOf(row)), matchedLine: row.matchedLine })
+      items.set(row, { cluster: cluster.name, ...changeItem(row, kinds, byOf(row)), match: row.match })
   }
   return listed.flatMap(({ row }) => items.get(row) ?? [])
 }

@@ -28,11 +28,12 @@ export function oldestMsOf(cluster: ClusterRow, filter: ChangeFilter, rows: read
   return filter.key !== undefined && isCreation ? Math.max(oldest.atMs, writesRecordedFromMs(cluster) ?? 0) : undefined
 }
 
-export function searchStoppedAt(scope: Scope, atMs: number): void {
+export function searchStoppedAt(scope: Scope, atMs: number, order: 'asc' | 'desc'): void {
+  const time = `${formatUtc(atMs)} and ${order === 'desc' ? 'earlier' : 'later'}`
   addCaveat(
     scope,
     'limit',
-    `Beyond ${formatUtc(atMs)}, some changed lines were not searched, such as those that are not indexed.`,
+    `Some changed lines from ${time} were not searched, such as those that are not indexed.`,
     null,
     atMs,
   )

@@ -27,7 +27,7 @@ export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<
   )
   const kinds = await kindNames(scope, cluster)
   const byOf = await authorsOf(scope, cluster, rows)
-  const itemOf = (row: FoundChange) => ({ ...changeItem(row, kinds, byOf(row)), matchedLine: row.matchedLine })
+  const itemOf = (row: FoundChange) => ({ ...changeItem(row, kinds, byOf(row)), match: row.match })
   const cursorOf = ({ epoch, revision, ordinal }: ChangePosition) =>
     writeCursor(kind, [epoch, String(revision), ordinal])
   const page = pageFrom(rows, input.limit, itemOf, cursorOf)
@@ -37,7 +37,7 @@ export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<
     filter,
     input.order === 'desc' ? oldestMsOf(cluster, filter, rows, input.limit) : undefined,
   )
-  if (unsearched) searchStoppedAt(scope, unsearched.atMs)
+  if (unsearched) searchStoppedAt(scope, unsearched.atMs, input.order)
   const searched = unsearched && {
     search: {
       from: timeOf(cluster.epochs.at(-1)?.lastMs ?? unsearched.atMs),

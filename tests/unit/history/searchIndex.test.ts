@@ -3,6 +3,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { systemClock } from '@/lib/core/clock'
+import { matchedLine } from '@/lib/format/matchedLine'
 import { BlockIndexer } from '@/lib/history/analysis/blockIndexer'
 import { findChanges } from '@/lib/history/changes/findChanges'
 import { positionBefore, precedes } from '@/lib/history/changes/positions'
@@ -117,7 +118,7 @@ it.each(shortOrLong([1], [1, 2, 3, 4, 5]))('finds what the generator edited (see
           : { rows: await searchAll(q, { order, maxValues: 40 }) }
         expect(unsearched, `${stage}: ${q}`).toBeUndefined()
         expect((order === 'asc' ? rows : rows.reverse()).map(idOf), `${stage}: ${q}`).toEqual(expected)
-        for (const { matchedLine } of rows) expect(matchedLine.toLowerCase()).toContain(wanted.split(' ').at(-1))
+        for (const { match } of rows) expect(match.line.toLowerCase()).toContain(wanted.split(' ').at(-1))
       }
     }
     const kept = edits.flatMap(({ lines }) => lines).join()
@@ -264,7 +265,26 @@ it('says what is not yet covered, until the indexer has run', async () => {
   expect(before.caveats.map(({ kind }) => kind)).toContain('limit')
   await indexHistory(history)
   const after = await request(history, 'changes', { q: 'pg-main' })
-  expect(after.items).toMatchObject([{ key: '/first', matchedLine: 'host: pg-main' }])
+  expect(after.items).toMatchObject([{ key: '/first', match: { line: 'host: pg-main', was: 'added' } }])
   expect(after.search).toBeUndefined()
   expect(after.caveats.map(({ kind }) => kind)).not.toContain('limit')
+})
+
+it.each(Object.entries(formats))('says whether a line of %s was added or removed', async (_, format) => {
+  const history = await searchable()
+  const hosts = ['db.internal:1', 'db.internal:2', 'other']
+  await history.append(
+    hosts.map((host) =>
+      history.put(
+        '/app',
+        format([
+          ['host', host],
+          ['port', '1'],
+        ]),
+      ),
+    ),
+  )
+  const { items } = await request(history, 'changes', { q: 'db.internal', order: 'asc' })
+  expect(items.map(({ match }) => match.was)).toEqual(['added', 'changed', 'removed'])
+  expect(matchedLine(items[2].match)).toMatch(/^− .*host.*db.internal:2/)
 })

@@ -6,7 +6,7 @@ import type { Change } from '@/lib/contract'
 import { printKeyName } from '@/lib/core/text/printedKey'
 import { authorOf } from '@/lib/format/author'
 import { foundLater, typeHint, typeLabelOf } from '@/lib/format/changeLabels'
-import { matchFirst } from '@/lib/format/matchedLine'
+import { matchedLine } from '@/lib/format/matchedLine'
 import { ChangeSummary, ChangeTime, Manager, ObjectName, OpMark, Writer } from '../change/ChangeParts'
 import { objectTitle } from '../objectNames'
 import { GroupSummary, groupNameParts } from './GroupParts'
@@ -122,11 +122,11 @@ export const changeColumns: readonly Column<LogRow>[] = [
     head: 'Change',
     width: 'minmax(200px, 3.2fr)',
     cell: (change) =>
-      change.matchedLine === undefined ? (
+      change.match === undefined ? (
         <ChangeSummary change={change} />
       ) : (
-        <span className="mono" title={`${change.summary}\n${showLine(change.matchedLine)}`}>
-          {showLine(matchFirst(change.matchedLine))}
+        <span className="mono" title={`${change.summary}\nLine ${change.match.was}: ${showLine(change.match.line)}`}>
+          {showLine(matchedLine(change.match))}
         </span>
       ),
     group: (row) => <GroupSummary {...row} />,

@@ -134,7 +134,7 @@ describe('the scan of links', () => {
         const column = pick([...primary, ...others, ...others])
         const to = pick(replacementsOf(column, record.reader.engine === 'sqlite'))
         const sql = random() < 0.05 ? `DELETE FROM ${table} ${where}` : `UPDATE ${table} SET ${column} = ${to} ${where}`
-        const unread = { value: ['lookup'], summary_page: ['late'], chain_link: ['epoch_id', 'hash', 'body'] }
+        const unread = { value: ['lookup'], chain_link: ['epoch_id', 'hash', 'body'] }
         const columns = [...primary, ...others, ...(unread[table] ?? [])]
         db.exec(`CREATE TABLE saved AS SELECT ${columns} FROM ${table}`)
         try {
