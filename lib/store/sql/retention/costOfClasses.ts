@@ -97,7 +97,7 @@ function classOfKind({ code, resourceId }: Readonly<Kind>, events: number): numb
 /** Counts the changes of each class, and those up to its cutoff. */
 async function countClasses({ statements, cluster, epoch, events, limits, tallies, signal }: Scan): Promise<void> {
   const parts = { statements, epochs: createEpochReader(statements), labels: createLabelReader(statements) }
-  const selection = selectionOf(parts, cluster, {}, [])
+  const selection = selectionOf(parts, cluster, {})
   if (selection === null) return
   const groupOf = (kind: Readonly<Kind>) => classOfKind(kind, events)
   const ends = [...new Set([...limits.filter((limit) => limit !== null), epoch.cursor])].sort((a, b) => Number(a - b))

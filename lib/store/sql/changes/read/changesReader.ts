@@ -30,15 +30,15 @@ export function createChangesReader(parts: ReadParts): StoreReader['changes'] {
   const { statements } = parts
   return async (cluster, filter, page) => {
     const { order, limit } = page
-    const spans = limit > 0 ? spansOf(parts, cluster, filter, order, page.after) : []
-    const selection = spans.length > 0 ? selectionOf(parts, cluster, filter, spans) : null
+    const selection = limit > 0 ? selectionOf(parts, cluster, filter) : null
     if (selection === null) return []
+    const spans = spansOf(parts, cluster, filter, order, page.after)
     const read: Read = filter.revisions
       ? changesOfRevisions
       : readsByKeys(statements, filter, selection, spans)
         ? keyHistories
         : changesInBlocks
-    const narrowed = read === changesInBlocks ? withKindsOfKeys(selection) : selection
+    const narrowed = read === changesInBlocks ? withKindsOfKeys(selection, spans) : selection
     const text = filter.text ? foldCase(filter.text) : null
     const found: ChangeRow[] = []
     const yielder = createYielder()

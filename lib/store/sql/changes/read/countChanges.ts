@@ -83,13 +83,11 @@ const idFields = { resource: 'resourceId', namespace: 'namespaceId', manager: 'm
 
 /** Implements `StoreReader.countChanges`. */
 export async function countChanges(parts: FilterParts, cluster: ClusterRef, filter: ChangeFilter, steps: CountSteps) {
-  const spans = spansOf(parts, cluster, filter)
-  const asked = selectionOf(parts, cluster, filter, spans)
+  const asked = selectionOf(parts, cluster, filter)
   if (asked === null) return []
+  const spans = spansOf(parts, cluster, filter)
   const { by = [] } = steps
-  const selection = steps.isLeftOut
-    ? leftOutBy(asked, selectionOf(parts, cluster, withoutAuthors(filter), spans))
-    : asked
+  const selection = steps.isLeftOut ? leftOutBy(asked, selectionOf(parts, cluster, withoutAuthors(filter))) : asked
   const fields = by.map((name) => idFields[name])
   /** A kind of each group. */
   const groups: Kind[] = []
@@ -123,7 +121,7 @@ export async function countChanges(parts: FilterParts, cluster: ClusterRef, filt
 
 /** The changes of a few keys that are a small part of the range are read through their index. */
 function quickestWay(statements: Statements, spans: Span[], asked: Selection): [Span[], Selection] {
-  const selection = withKindsOfKeys(asked)
+  const selection = withKindsOfKeys(asked, spans)
   const { kinds, keys } = selection
   if (keys.ids === null || keys.verdictsOf === null) return [spans, selection]
   const affordable = worthReadingByKey(spans)

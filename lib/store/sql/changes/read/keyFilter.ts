@@ -47,7 +47,7 @@ function withPaths({ statements, labels }: Parts, clusterId: number, resources: 
 
 export type KeyFilter = ReturnType<typeof compileKeyFilter>
 
-export function compileKeyFilter(parts: Parts, cluster: ClusterRef, filter: ChangeFilter, isLong: boolean) {
+export function compileKeyFilter(parts: Parts, cluster: ClusterRef, filter: ChangeFilter, isLong: () => boolean) {
   const { statements, labels } = parts
   const { dialect } = statements
   const { key, keyRange, keyPart, name, orUnnamedWriter } = filter
@@ -100,7 +100,7 @@ export function compileKeyFilter(parts: Parts, cluster: ClusterRef, filter: Chan
     const isMany = () => countUpTo(statements, `key AS k WHERE ${candidates}`, values, maxKeysRead) === maxKeysRead
     // Reading the table in its own order is much faster than looking up each row of an index.
     const isScanned = unindexed.values.length > 0 && isMany()
-    if (isScanned && !isLong) return null
+    if (isScanned && !isLong()) return null
     const ids = statements
       .select(int('k.id'))
       .from(
@@ -169,7 +169,7 @@ export function compileKeyFilter(parts: Parts, cluster: ClusterRef, filter: Chan
 
   return {
     rest,
-    kindsOfKeys: () => (hasCondition && isLong ? kindsOfKeys() : null),
+    kindsOfKeys: () => (hasCondition ? kindsOfKeys() : null),
     ids,
     ofKey,
     ofChange,

@@ -20,7 +20,7 @@ export async function* keyTallies(
   labelsOf: KeyLabels,
 ): Tallies {
   const filter = { fromMs, toMs: toMs - 1, origin: 'watch' } as const
-  const selection = selectionOf(parts, cluster, filter, [])
+  const selection = selectionOf(parts, cluster, filter)
   if (selection === null) return
   const options = {
     order: 'asc',

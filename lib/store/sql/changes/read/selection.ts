@@ -28,30 +28,21 @@ export interface Span extends RevisionRange {
 }
 
 /** Reading keys in advance costs less than opening the blocks of this many revisions. */
-const longSpan = 50_000n
+const isLong = (spans: readonly Span[]) => spans.some(({ from, to }) => to - from > 50_000n)
 
 /** Returns null if nothing can match. */
-export function selectionOf(
-  parts: FilterParts,
-  cluster: ClusterRef,
-  filter: ChangeFilter,
-  spans: readonly Span[],
-): Selection | null {
-  const keys = compileKeyFilter(
-    parts,
-    cluster,
-    filter,
-    spans.some(({ from, to }) => to - from > longSpan),
-  )
+export function selectionOf(parts: FilterParts, cluster: ClusterRef, filter: ChangeFilter): Selection | null {
+  // Finding the spans takes several statements, which a filter without matching keys can save.
+  const keys = compileKeyFilter(parts, cluster, filter, () => isLong(spansOf(parts, cluster, filter)))
   if (keys.ids?.length === 0) return null
   const kinds = compileKindFilter(parts, keys.rest)
   return kinds.isImpossible ? null : { kinds, keys, words: compileWordFilter(parts.statements, filter, kinds) }
 }
 
 /** Lets the kinds rule out the blocks without a selected key. A prefix such as that of all Secrets then needs no keys. */
-export function withKindsOfKeys(selection: Selection): Selection {
+export function withKindsOfKeys(selection: Selection, spans: readonly Span[]): Selection {
   const { kinds, keys } = selection
-  const found = keys.kindsOfKeys()
+  const found = isLong(spans) ? keys.kindsOfKeys() : null
   if (found === null) return selection
   const verdictsOf: KindFilter['verdictsOf'] = (kind) =>
     found.resources.has(kind.resourceId) && found.namespaces.has(kind.namespaceId) ? kinds.verdictsOf(kind) : 0
