@@ -4,6 +4,7 @@ import path from 'node:path'
 import { contextName, type Past } from '../asOf/past'
 import { runProgram } from '../asOf/runProgram'
 import { serve } from '../asOf/serve'
+import { requireSafeShell } from '../asOf/shells'
 import { version } from '../config/version'
 import { problem } from '../contract'
 import { AppError } from '../core/errors'
@@ -23,6 +24,7 @@ type Given = Readonly<Record<'snapshot' | 'epoch' | 'cluster' | 'server' | 'toke
 }
 
 export async function runAsOf(given: Given, context: CommandContext): Promise<number> {
+  requireSafeShell(given.program)
   const { terminal, abort, env } = context
   const note = (line: string) => terminal.note(visibleText(line))
   await using opened = new AsyncDisposableStack()
