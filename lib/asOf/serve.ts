@@ -43,6 +43,8 @@ export async function serve(past: Past): Promise<AsyncDisposable & { readonly ku
       send(response, 200, await answer(request, warnings), warnings)
     } catch (error) {
       const { code, message, details } = refusalOf(error)
+      // kubectl describe drops the error of a further request, and would show that there were no Events.
+      if (code >= 500) warnings.add(message)
       const status = {
         kind: 'Status',
         apiVersion: 'v1',

@@ -287,6 +287,12 @@ describe('a recorded cluster', () => {
     expect((await past.ask('/api/v1/pods')).warnings.includes('Only part of the cluster')).toBe(!('exclude' in scope))
   })
 
+  it('repeats as a warning that Events are not recorded, because kubectl describe drops that error', async () => {
+    const past = await served(['7'], (await recorded({ exclude: ['/registry/events/'] })).env)
+    expect((await past.ask('/api/v1/namespaces/shop/events')).warnings).toContain('outside the recorded scope')
+    expect(await past.ask(`${pods}/gone`)).toMatchObject({ status: 404, warnings: '' })
+  })
+
   it('refuses a resource that could not be read', async () => {
     const { env, writer, cluster } = await recorded()
     const unreadable = ['secrets', 'bank/jobs.batch'].map((resource) => ({
