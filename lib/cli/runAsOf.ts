@@ -13,7 +13,7 @@ import type { CommandContext } from './command'
 import { runWithCleanup } from './runInterruptible'
 import { openSource } from './source/openSource'
 import { reportingCaveats } from './source/reportCaveats'
-import { quietly, type Source } from './source/source'
+import type { Source } from './source/source'
 import { visibleText } from './terminal/visibleText'
 
 /** Implements `etcdscope as-of`: opens the history, serves it, runs the program and removes every trace. */
@@ -41,9 +41,7 @@ export async function runAsOf(given: Given, context: CommandContext): Promise<nu
       ? openSource(given, context)
       : openSnapshot(given.snapshot, folder, context))
     opened.defer(() => source.close())
-    // kubectl prints the caveats of each response. Other programs hide them, so they get those of the whole cluster.
-    const isKubectl = path.basename(given.program[0] ?? '') === 'kubectl'
-    past = await openPast(isKubectl ? source : reportingCaveats(source, (line) => note(`Warning: ${line}`)), given)
+    past = await openPast(source, given, (line) => note(`Warning: ${line}`))
     return undefined
   })
   if (interruption !== undefined || past === undefined) return interruption ?? 1
@@ -65,13 +63,18 @@ async function openSnapshot(file: string, folder: string, { env, abort, terminal
   return openDatabaseSource({ settings, version: version(), signal })
 }
 
-async function openPast(source: Source, given: Given): Promise<Past> {
-  const { name: cluster } = await chosenCluster(source, given.cluster)
-  const state = await source.request('apiResources', { cluster, at: given.at, epoch: given.epoch }).catch(withNearest)
+async function openPast(source: Source, given: Given, warn: (line: string) => void): Promise<Past> {
+  const reporting = reportingCaveats(source, warn)
+  // kubectl prints the caveats of each response. Other programs hide them, so they get those of the whole cluster.
+  const asked = path.basename(given.program[0] ?? '') === 'kubectl' ? source : reporting
+  const { name: cluster } = await chosenCluster(asked, given.cluster)
+  const state = await asked.request('apiResources', { cluster, at: given.at, epoch: given.epoch }).catch(withNearest)
+  // A type that is outside the scope is missing from discovery, so kubectl sends no request that could get a warning.
+  reporting.report(state.caveats.filter(({ kind }) => kind === 'scope'))
   // A relative time would move on, and the revision keeps later commits out.
   const at = /^(now|\d+)$/.test(given.at) ? given.at : state.at
   const point = { cluster, at, epoch: state.epoch, revision: state.revision }
-  return { ...state, cluster, objects: (query) => quietly(source).request('objects', { ...query, ...point }) }
+  return { ...state, cluster, objects: (query) => source.request('objects', { ...query, ...point }) }
 }
 
 function withNearest(error: unknown): never {

@@ -63,3 +63,9 @@ it('warns when describe shows no Events because they are not recorded', async ()
   const { err } = await kubectl('describe pod web -n shop', { scope: { exclude: ['/registry/events/'] } })
   expect(err).toMatch(/Warning: .*outside the recorded scope/)
 })
+
+it('names the scope when a type is unknown, and is silent if everything is recorded', async () => {
+  const { err } = await kubectl('get certificates -A', { scope: { namespaces: ['shop'] } })
+  expect(err).toMatch(/Only part of the cluster is recorded.*resource type "certificates"/s)
+  expect(await kubectl('get pods -A')).toMatchObject({ code: 0, err: '' })
+})
