@@ -65,8 +65,7 @@ async function resourcesAt(state: State) {
   const [first = '/registry/'] = roots
   const root = roots.find((one, at) => stored[at]?.length && !isOpenShift(one)) ?? first
   const found = roots.flatMap((one, at) => (one === root || isOpenShift(one) ? (stored[at] ?? []) : []))
-  const stable = stableKinds.map((one) => ({ ...one, prefix: storagePrefix(root, one) }))
-  const byPrefix = new Map([...stable, ...found].map((one) => [one.prefix, plainResource(one)]))
+  const byPrefix = new Map([...stableUnder(root), ...found].map((one) => [one.prefix, plainResource(one)]))
   const definitions = storagePrefix(root, { group: 'apiextensions.k8s.io', plural: 'customresourcedefinitions' })
   for await (const { key } of listKeysIn(state.scope, state, prefixRange(definitions))) {
     const definition = await objectAt(state, key)
@@ -78,6 +77,8 @@ async function resourcesAt(state: State) {
   return { items: [...byPrefix.values()], isEmpty: found.length === 0 }
 }
 
+const stableUnder = (root: string): Named[] => stableKinds.map((one) => ({ ...one, prefix: storagePrefix(root, one) }))
+
 async function objectAt({ scope, cluster, point }: State, key: Uint8Array): Promise<JsonObject | null> {
   const row = await keptContentAt(scope.reader, cluster, point.epoch, key, point.revision)
   return (row && decodedObject(row)?.object) ?? null
@@ -86,6 +87,7 @@ async function objectAt({ scope, cluster, point }: State, key: Uint8Array): Prom
 /** Reads only the first object of each resource, which shows the kind and the stored version. */
 async function* storedUnder(state: State, root: string): AsyncGenerator<Named> {
   const { scope, cluster, point } = state
+  const stable = stableUnder(root)
   const page = { limit: 1, afterKey: null }
   for (let range = prefixRange(root); ;) {
     scope.signal?.throwIfAborted()
@@ -102,9 +104,11 @@ async function* storedUnder(state: State, root: string): AsyncGenerator<Named> {
     range = { ...range, from: isSkipped ? prefixRange(prefix).to : bytesOfText(`${text}\0`) }
     if (Buffer.compare(range.from, first.key) <= 0) return
     // The core group has no other resources than the stable ones. Its further keys are internal to the API server.
-    if (parsed === null || parsed.group === '') continue
-    const object = await objectAt(state, first.key)
-    if (object === null) continue
+    const object = parsed.group === '' ? null : await objectAt(state, first.key)
+    if (object === null) {
+      yield* stable.filter((one) => one.prefix === prefix)
+      continue
+    }
     const { group, resource, namespace } = parsed
     const [plural = resource] = resource.split('.')
     const type = { apiVersion: textIn(object, 'apiVersion'), kind: textIn(object, 'kind') }

@@ -235,8 +235,8 @@ describe('a recorded cluster', () => {
     expect(await menuIn({ ETCDSCOPE_CONFIG: config })).toMatch(/^(?!.*canary).*"menu".*do not apply/)
   })
 
-  it('shows a viewer only the permitted namespaces, and only their custom resources', async () => {
-    const { reader, databaseUrl, env } = await recorded()
+  /** Returns the address of a server whose caller may read only the namespace `shop`. */
+  async function limitedServer({ reader, databaseUrl }) {
     const caller = { name: 'bob', via: 'token', role: 'viewer', clusters: null, namespaces: ['shop'] }
     const settings = { databaseUrl, clusters: [{ name: 'prod', endpoints: [] }] }
     const context = {
@@ -252,7 +252,20 @@ describe('a recorded cluster', () => {
     })
     await once(server.listen(0, '127.0.0.1'), 'listening')
     onTestFinished(() => void server.close())
-    const limited = await served(['7', '--server', `127.0.0.1:${server.address().port}`], env)
+    return `127.0.0.1:${server.address().port}`
+  }
+
+  it('finds the root of a viewer who sees only core objects', async () => {
+    const record = await testDatabase()
+    const [key, one] = pod('shop', 'Running')
+    await record.append([objectWriter()(key.replace('/registry/', '/kubernetes.io/'), one, startMs)])
+    const limited = await served(['1', '--server', await limitedServer(record)])
+    expect(namesOf(await limited.ask(pods))).toEqual(['shop-1'])
+  })
+
+  it('shows a viewer only the permitted namespaces, and only their custom resources', async () => {
+    const { env, ...record } = await recorded()
+    const limited = await served(['7', '--server', await limitedServer(record)], env)
     const groupsOf = async (past) =>
       (await past.ask('/apis')).body.groups.map(({ name }) => name).filter((name) => name.endsWith('.example'))
 
@@ -291,6 +304,24 @@ describe('a recorded cluster', () => {
     const past = await served(['7'], (await recorded({ exclude: ['/registry/events/'] })).env)
     expect((await past.ask('/api/v1/namespaces/shop/events')).warnings).toContain('outside the recorded scope')
     expect(await past.ask(`${pods}/gone`)).toMatchObject({ status: 404, warnings: '' })
+  })
+
+  async function historyOf(...objects: (readonly [string, object])[]) {
+    const { append, databaseUrl } = await testDatabase()
+    const write = objectWriter()
+    await append(objects.map(([key, one]) => write(key, one, startMs)))
+    return { DATABASE_URL: databaseUrl, PATH: process.env.PATH }
+  }
+
+  it.each(['/registry/', '/kubernetes.io/'])('serves a history that has only core objects under %s', async (root) => {
+    const [key, one] = pod('shop', 'Running')
+    const past = await served(['1'], await historyOf([key.replace('/registry/', root), one]))
+    expect(namesOf(await past.ask(pods))).toEqual(['shop-1'])
+  })
+
+  it('refuses a history without Kubernetes objects', async () => {
+    const env = await historyOf(['/registry/images/web', { tag: 'v1' }])
+    expect((await runCli(['as-of', '1', '--', 'true'], { env })).err).toContain('No Kubernetes objects')
   })
 
   it('refuses a resource that could not be read', async () => {
