@@ -69,3 +69,26 @@ it('names the scope when a type is unknown, and is silent if everything is recor
   expect(err).toMatch(/Only part of the cluster is recorded.*resource type "certificates"/s)
   expect(await kubectl('get pods -A')).toMatchObject({ code: 0, err: '' })
 })
+
+it.each([
+  ['pods', 'spec.containers[*].args', /Args:\s+redacted, /],
+  ['pods', 'spec.containers[*].env', /Environment:\s+redacted, /],
+  ['pods', 'spec.containers[*].livenessProbe.httpGet.httpHeaders', /Liveness: +http-get/],
+  [
+    'pods',
+    'spec.containers[*].ports[*].containerPort',
+    /redacted fields: spec.containers\[0\].ports\[0\].containerPort/,
+  ],
+  ['pods', 'spec.containers[*].resources.limits.cpu', /redacted fields: spec.containers\[0\].resources.limits.cpu/],
+  ['pods', 'spec.hostNetwork', /redacted fields: spec.hostNetwork/],
+  ['pods', 'status.startTime', /redacted fields: status.startTime/],
+  ['pods', 'metadata.labels', /Labels: +redacted=redacted, /],
+  ['deployments', 'spec.replicas', /redacted fields: spec.replicas/],
+  ['deployments', 'spec.template.spec', /redacted fields: spec.template.spec/],
+  ['configmaps', 'binaryData.key', /^open: 4 bytes/m],
+])('describes %s with a rule for %s', async (resource, field, shown) => {
+  const described = await kubectl(`describe ${resource} web -n shop`, { paths: [{ resource, path: field }] })
+  expect(described.code, described.err).toBe(0)
+  expect(described.out).toMatch(shown)
+  expect(described.out).toContain('do not apply')
+})

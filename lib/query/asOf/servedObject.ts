@@ -9,6 +9,7 @@ import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import { entryPlaceholders, hasPlaceholder } from '../../kubernetes/redact/placeholder'
 import { inStableVersion } from '../../kubernetes/restore/toServedVersion'
 import type { ClusterRow, ValueRow } from '../../store/store'
+import { withTypedPlaceholders } from './typedPlaceholders'
 
 /** Turns a stored version into the object that an API server returned for it, as far as that is known. */
 
@@ -22,10 +23,12 @@ export function decodedObject({ value, revision, isSealed }: ValueRow): ServedOb
   if (value === null) return null
   const recognised = recogniseValue(value)
   if (recognised.encoding !== 'kubernetes') return null
-  const object = withDefaults(inStableVersion(recognised.object))
+  const isRedacted = hasPlaceholderIn(bufferOf(value))
+  const stable = inStableVersion(recognised.object)
+  const object = withDefaults(isRedacted ? withTypedPlaceholders(stable) : stable)
   return {
     object: { ...object, metadata: { ...metadataOf(object), resourceVersion: String(revision) } },
-    incomplete: recognised.note !== null || Boolean(isSealed) || hasPlaceholderIn(bufferOf(value)),
+    incomplete: recognised.note !== null || Boolean(isSealed) || isRedacted,
   }
 }
 
