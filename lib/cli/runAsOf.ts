@@ -30,8 +30,10 @@ export async function runAsOf(given: Given, context: CommandContext): Promise<nu
   await using opened = new AsyncDisposableStack()
   // A further signal must not end the process before its files are removed.
   const ignore = () => {}
-  process.on('SIGINT', ignore)
-  opened.defer(() => void process.off('SIGINT', ignore))
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    process.on(signal, ignore)
+    opened.defer(() => void process.off(signal, ignore))
+  }
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-as-of-'))
   opened.defer(() => rm(folder, { recursive: true, force: true }))
 

@@ -4,10 +4,11 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { nodeLease, objectWriter } from '../support/history/objectChanges'
 import { temporaryFolder, testDatabase } from '../unit/store/testDatabase'
@@ -97,4 +98,16 @@ describe('a shell that is named as the command', () => {
   ])('%j is refused', async (command) => {
     expect(await run(command)).toMatchObject({ code: 2, seen: null, err: expect.stringContaining('KUBECONFIG') })
   })
+})
+
+it('removes its files although the terminal hangs up repeatedly', async () => {
+  const { append, databaseUrl } = await testDatabase()
+  await append([objectWriter()(...nodeLease(atMs), atMs)])
+  const TMPDIR = temporaryFolder()
+  const env = { PATH: process.env.PATH, DATABASE_URL: databaseUrl, TMPDIR }
+  const command = ['sh', '-c', 'echo started; exec cat']
+  const child = spawn(process.execPath, [etcdscope, 'as-of', '1', '--', ...command], { cwd: TMPDIR, env })
+  await once(child.stdout, 'data')
+  while (child.kill('SIGHUP')) await setImmediate()
+  expect(readdirSync(TMPDIR).filter((name) => name.startsWith('etcdscope-as-of-'))).toEqual([])
 })
