@@ -103,6 +103,7 @@ async function* storedUnder(state: State, root: string): AsyncGenerator<Named> {
     const isSkipped = parsed !== null || prefix.slice(root.length).split('/').length > 2
     range = { ...range, from: isSkipped ? prefixRange(prefix).to : bytesOfText(`${text}\0`) }
     if (Buffer.compare(range.from, first.key) <= 0) return
+    if (parsed === null) continue
     // The core group has no other resources than the stable ones. Its further keys are internal to the API server.
     const object = parsed.group === '' ? null : await objectAt(state, first.key)
     if (object === null) {
@@ -130,8 +131,11 @@ function plainResource({ apiVersion, ...named }: Named): ServedResource {
 
 /** Objects keep the version in which they were written, although the definition may name a newer one by now. */
 function definedBy(definition: JsonObject, storedVersion: string | undefined) {
-  const versions = objectsIn(definition, 'spec.versions')
-  const version = versions.find(({ name }) => name === storedVersion) ?? versions.find(({ storage }) => storage)
+  const defined = objectsIn(definition, 'spec.versions')
+  const served = defined.filter((one) => one.served)
+  const versions = served.length > 0 ? served : defined
+  const version =
+    versions.find(({ name }) => name === storedVersion) ?? versions.find(({ storage }) => storage) ?? versions[0]
   const columns = objectsIn(version, 'additionalPrinterColumns').flatMap(
     (one) => printerColumn.safeParse(one).data ?? [],
   )

@@ -324,6 +324,31 @@ describe('a recorded cluster', () => {
     expect((await runCli(['as-of', '1', '--', 'true'], { env })).err).toContain('No Kubernetes objects')
   })
 
+  it.each([
+    [true, 'v1'],
+    [false, 'v2'],
+  ])('with served: %s for the stored version v1 offers %s', async (isServed, version) => {
+    const versions = [
+      { name: 'v1', served: isServed, storage: false },
+      { name: 'v2', served: true, storage: true },
+    ]
+    const spec = { group: 'till.example', names: { plural: 'tills', kind: 'Till' }, scope: 'Namespaced', versions }
+    const name = 'tills.till.example'
+    const definition = {
+      apiVersion: 'apiextensions.k8s.io/v1',
+      kind: 'CustomResourceDefinition',
+      metadata: { name },
+      spec,
+    }
+    const env = await historyOf(
+      [`/registry/apiextensions.k8s.io/customresourcedefinitions/${name}`, definition],
+      object('till.example/v1', 'Till', 'till.example/tills', 'shop', 'front'),
+    )
+    const past = await served(['2'], env)
+    expect((await past.ask('/apis/till.example')).body.preferredVersion.version).toBe(version)
+    expect(namesOf(await past.ask(`/apis/till.example/${version}/tills`))).toEqual(['front'])
+  })
+
   it('refuses a resource that could not be read', async () => {
     const { env, writer, cluster } = await recorded()
     const unreadable = ['secrets', 'bank/jobs.batch'].map((resource) => ({
