@@ -27,7 +27,8 @@ export interface Reading<T> {
 /** No API server accepts this as the name of an annotation, and its error quotes the name. */
 const guard = 'etcdscope: incomplete copy, do not apply'
 const incompleteWarning =
-  'Some values are redacted or not decoded. Placeholders stand in for them, and no cluster accepts these objects.'
+  'Some values are redacted or not decoded. Placeholders stand in for them, and no cluster accepts these objects. ' +
+  'A copied part of an object is not protected.'
 
 export const mayRead = ({ namespaces }: Past, isNamespaced: boolean, namespace: string | undefined): boolean =>
   namespaces === null || (isNamespaced && (!namespace || namespaces.includes(namespace)))

@@ -91,6 +91,7 @@ describe('a snapshot of a real cluster', () => {
       expect(metadata.annotations).toHaveProperty(['etcdscope: incomplete copy, do not apply'])
     }
     expect(warnings).toContain('redacted')
+    expect(warnings).toContain('A copied part of an object is not protected')
     expect((await past.ask(podPath)).warnings).not.toContain('redacted')
   })
 
