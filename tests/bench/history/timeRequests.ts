@@ -60,7 +60,9 @@ const commandsOf = ({ from, to, hourAgo, editRevision, configMap, deployment }: 
   ['report', '--from', from, '--to', to],
 ]
 
-const toolInputsOf = ({ from, to, configMap, deployment }: Cases) => ({
+const toolInputsOf = ({ from, to, configMap, deployment, editRevision }: Cases) => ({
+  drift: [{}],
+  operation: [{ of: editRevision }],
   status: [{}],
   summary: [{ cluster: agedName, from, to }],
   compare: [{ from, to }],
