@@ -20,7 +20,7 @@ const known = [...settings.map((name) => prefix + name), ...grantVariables, ...p
 const withoutPrefix = ['HOST', 'PORT', 'DATABASE_URL', 'ETCD_BIN', 'ETCDCTL_ENDPOINTS']
 
 /** etcdscope sets these for its own child processes, and its scripts and tests use those with `TEST_`. */
-const internal = /^ETCDSCOPE_(COPY_FROM|COPY_TO|DEMO_DIR|TEST_.*)$/
+const internal = /^ETCDSCOPE_(AS_OF|COPY_FROM|COPY_TO|DEMO_DIR|TEST_.*)$/
 /** Kubernetes sets these for each Service whose name starts with `etcdscope`. */
 const ofService = /_(SERVICE_HOST|SERVICE_PORT(_\w+)?|PORT_\d+_(TCP|UDP|SCTP)(_ADDR|_PORT|_PROTO)?)$/
 const isServiceUrl = (name: string, value: string) => name.endsWith('_PORT') && /^(tcp|udp|sctp):\/\//.test(value)

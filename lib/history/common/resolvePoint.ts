@@ -144,8 +144,10 @@ async function pointAtTime(scope: Scope, row: ClusterRow, atMs: number, options:
   const nearest = closest(ranges, (s) =>
     s.fromMs !== null && atMs < s.fromMs ? s.fromMs - atMs : atMs - (s.toMs ?? s.fromMs ?? 0),
   )
+  const cause =
+    atMs > scope.nowMs ? 'That time is in the future.' : 'The cluster was empty or not being recorded at that time.'
   const uncovered = notCovered(
-    `The recorded history does not cover ${formatUtc(Math.min(atMs, 8.64e15))}. The cluster was empty or not being recorded at that time.`,
+    `The recorded history does not cover ${formatUtc(Math.min(atMs, 8.64e15))}. ${cause}`,
     parameter,
     nearest,
   )

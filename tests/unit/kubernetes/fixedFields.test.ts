@@ -21,7 +21,8 @@ function filled(message: string, around: string[] = []) {
 
 it('seals no fixed field of a built-in kind', () => {
   const kinds = Object.entries(descriptors.nested.k8s.nested.io.nested.api.nested)
-    .filter(([group]) => group !== 'authentication')
+    // The API server answers these reviews, and never stores them.
+    .filter(([group]) => group !== 'authentication' && group !== 'authorization')
     .flatMap(([group, { nested }]) =>
       Object.entries(nested).flatMap(([version, { nested: messages = {} }]) =>
         Object.keys(messages)

@@ -9,15 +9,15 @@ import { verify } from '@/lib/query/record/verify'
 import { runCli } from '../../support/product/runCli'
 import { change, testDatabase } from '../store/testDatabase'
 
-const revisions = Array.from({ length: 2_200 }, (_, at) => at + 1)
 /** One request searches 2,000 values, so some of these are just before and after its end, in both directions. */
 const [inValue, inKey] = [
   [3, 200, 201, 1_200, 2_000, 2_001],
   [2, 150, 2_100],
 ]
 
-async function recorded() {
+async function recorded(length = 2_200) {
   const database = await testDatabase()
+  const revisions = Array.from({ length }, (_, at) => at + 1)
   const changes = revisions.map((at) =>
     change({
       revision: BigInt(at),
@@ -72,7 +72,7 @@ it('reports the progress of an export until it ends, but not to a caller with ot
 })
 
 it('reports the progress of a verification', async () => {
-  const { scope } = await recorded()
+  const { scope } = await recorded(6_000)
   const seen = new Set()
   let result = null
   verify(scope, { cluster: 'prod' }).then((found) => (result = found))
