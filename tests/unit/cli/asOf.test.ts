@@ -399,6 +399,7 @@ describe('a recorded cluster', () => {
     [['7', 'kubectl'], 2, 'unexpected argument "kubectl". Usage: etcdscope as-of [REV|TIME] [-- COMMAND...]'],
     [['--', 'kubectl'], 2, 'Name a time, a revision or --snapshot'],
     [['-100y', '--', 'true'], 3, 'does not cover 19'],
+    [['2099-01-01T00:00:00Z', '--', 'true'], 3, 'in the future'],
     [['soon'], 2, 'REV|TIME must be a time'],
     [['--snapshot', 'a.db', '-c', 'prod'], 2, '--cluster cannot be combined with --snapshot'],
   ])('as-of %j ends with %i', async (args, code, message) => {
