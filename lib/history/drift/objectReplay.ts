@@ -46,7 +46,8 @@ export class ObjectReplay {
   readonly handWrites = new Set<bigint>()
   #state: ManagedState | null = null
   #record: ToolRecord | null = null
-  #edits: readonly ChangeRow[] = []
+  /** The revision of each field manager's first edit. */
+  #firstEdits = new Map<string | null, bigint>()
 
   constructor(
     private readonly scope: DriftScope,
@@ -106,7 +107,7 @@ export class ObjectReplay {
       reader.changes(cluster, edits, { ...page, order: 'desc', limit: maxEdits }),
     ])
     if (oldest === undefined) return []
-    this.#edits = newest
+    this.#firstEdits = new Map(newest.map(({ manager, revision }) => [manager, revision]))
     // Retention keeps the last expired edit, but not the version before it.
     const expired = newest.find((row) => row.revision <= expiredThrough && row.revision > oldest.revision)
     const first = newest[maxEdits - 1] ?? expired ?? oldest
@@ -131,8 +132,11 @@ export class ObjectReplay {
   }
 
   #sourceOf(version: ConfiguredVersion): DriftSource | null {
-    const earlier = this.#edits.filter(({ revision }) => revision <= version.row.revision)
-    return sourceOf(version, new Set(earlier.map(({ manager }) => manager)))
+    const earlier = [...this.#firstEdits].filter(([, revision]) => revision <= version.row.revision)
+    return sourceOf(
+      version,
+      earlier.map(([manager]) => manager),
+    )
   }
 
   #reset(version: ConfiguredVersion | null): void {

@@ -89,11 +89,17 @@ export function compileKeyFilter(parts: Parts, cluster: ClusterRef, filter: Chan
       texts.length === 0 ? '' : `AND ${column} ${dialect.inLiterals(labels.idsOf(texts.filter((one) => one !== '')))}`
     // The index has the resource before the namespace, so it is used only if the resources are listed.
     const needsResources = namespaces.length > 0 && (key ?? keyRange ?? paths ?? resources[0]) === undefined
-    const ofAll = () => statements.select(int('id'), selectWithResources).from('found WHERE id IS NOT NULL')
     const excluded = labels.idsOf(notResources)
+    // The excluded resources have most of the keys, which the index would otherwise read.
+    const others = () =>
+      statements
+        .select(int('id'), selectWithResources)
+        .from('found WHERE id IS NOT NULL')
+        .all(cluster.id, cluster.id)
+        .filter((id) => !excluded.includes(id))
     const hasIndex = (key ?? keyRange ?? paths ?? resources[0] ?? namespaces[0]) !== undefined
     const candidates = ` k.cluster_id = ? ${indexed.sql}
-      ${needsResources ? `AND k.resource_id ${dialect.inLiterals(ofAll().all(cluster.id, cluster.id))}` : ''}
+      ${needsResources ? `AND k.resource_id ${dialect.inLiterals(others())}` : ''}
       ${among('k.resource_id', resources)} ${among('k.namespace_id', namespaces)}
       ${excluded.length === 0 ? '' : `AND coalesce(k.resource_id, 0) NOT IN (${excluded})`}`
     const values = [cluster.id, ...indexed.values]
