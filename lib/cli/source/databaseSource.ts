@@ -23,6 +23,8 @@ const pollIntervalMs = 100
 const incidentReads = ['incidents', 'incident', 'report', 'recovery', 'summary', 'reportOfAll']
 /** A running server reports its evaluations more often than this. */
 const engineSilenceMs = 30_000
+/** A busy week takes an hour to analyze. A caveat names what is left. */
+const maxAnalysisMs = 10_000
 
 /** A source that reads the database directly, with or without a running server. */
 export async function openDatabaseSource(options: {
@@ -63,8 +65,9 @@ export async function openDatabaseSource(options: {
     const named = 'cluster' in parameters && parameters.cluster
     const names = named ? String(named).split(',') : (await reader.clusters()).map((cluster) => cluster.name)
     const onlyEtcd = name === 'recovery' || (name === 'incidents' && !('about' in parameters && parameters.about))
+    const untilMs = systemClock.nowMs() + maxAnalysisMs
     for (const one of names)
-      await analyzeStored({ databaseUrl, clock: systemClock, reader: masked, signal, onlyEtcd }, one)
+      await analyzeStored({ databaseUrl, clock: systemClock, reader: masked, signal, onlyEtcd, untilMs }, one)
   }
   return {
     async request(name, parameters) {

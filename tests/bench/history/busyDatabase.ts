@@ -3,7 +3,9 @@ import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:f
 import { copyFile } from 'node:fs/promises'
 import path from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { systemClock } from '../../../lib/core/clock'
 import { minuteMs } from '../../../lib/core/time/lengths'
+import { analyzeStored } from '../../../lib/history/analysis/analyzeStored'
 import { openReader } from '../../../lib/store'
 import { sourceHash } from '../../../scripts/serverBundle.mjs'
 import { agedName } from '../../support/history/agedHistory'
@@ -38,8 +40,9 @@ async function index(databaseUrl: string): Promise<void> {
   const startedMs = performance.now()
   const reader = await openReader({ databaseUrl })
   await indexHistory({ databaseUrl, reader, cluster: await reader.cluster(agedName) })
-  await reader.close()
   console.error(`  indexed the edits in ${((performance.now() - startedMs) / 1_000).toFixed(1)} s`)
+  await analyzeStored({ databaseUrl, reader, clock: systemClock, onlyEtcd: true }, agedName)
+  await reader.close()
 }
 
 export interface BusyDatabase {

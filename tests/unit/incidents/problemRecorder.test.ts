@@ -1,8 +1,11 @@
 // @module-tag slow
 
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { systemClock } from '@/lib/core/clock'
 import { timeOf } from '@/lib/core/time/instant'
 import { dayMs, minuteMs } from '@/lib/core/time/lengths'
+import { analyzeStored } from '@/lib/history/analysis/analyzeStored'
+import { problemsWithin } from '@/lib/history/problems/read/problemsWithin'
 import { ProblemRecorder } from '@/lib/history/problems/record/problemRecorder'
 import { openIncidentStore } from '@/lib/store'
 import { kindsOf } from '../../support/history/caveats'
@@ -124,6 +127,23 @@ it('analyzes the last seven days of a history that it meets first, and names the
   expect(items.map(({ incident, symptoms }) => [incident, symptoms[0].name])).toEqual([[undefined, 'web']])
   const early = await replay.request('summary', { from: at(2 * day), to: at(2.5 * day) })
   expect(early.lanes).toMatchObject([{ isRecorded: true, unanalyzed: [{ from: at(2 * day), to: at(2.5 * day) }] }])
+})
+
+it('leaves the past for later if its time is up, and says so', async () => {
+  const writes = [endpoints(600, 'web', false), endpoints(1_500, 'web', true)]
+  const setup = [service('web'), endpoints(0, 'web', true)]
+  const replay = await replayedCluster({ startMs, writes, setup, rules: [], withoutProblems: true })
+  await replay.runUntil(startMs + 60 * minuteMs, 60 * minuteMs)
+  const { databaseUrl, reader, cluster, nowMs } = replay
+  async function analyzed(untilMs: number) {
+    await analyzeStored({ databaseUrl, reader, clock: { ...systemClock, nowMs }, untilMs }, cluster.name)
+    const scope = { reader, nowMs: nowMs(), version: 'test' }
+    const range = { fromMs: startMs, toMs: nowMs() }
+    const { records, unanalyzed } = await problemsWithin(scope, await reader.cluster(cluster.name), range, 10)
+    return { incidents: records.length, isComplete: unanalyzed.length === 0 }
+  }
+  expect(await analyzed(nowMs())).toEqual({ incidents: 0, isComplete: false })
+  expect(await analyzed(nowMs() + 1)).toEqual({ incidents: 1, isComplete: true })
 })
 
 it('lets a rule wait for the first search, and gives it an error only if that does not come', async () => {

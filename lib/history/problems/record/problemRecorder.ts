@@ -159,10 +159,10 @@ export class ProblemRecorder {
     await this.#save({ ...stored, queued }, await this.#changedRecords([], [], value.episodes, []))
   }
 
-  /** Analyzes everything that is not analyzed yet. */
-  async catchUp(nowMs: number, signal?: AbortSignal): Promise<void> {
+  /** Analyzes the present, and then the past that is not analyzed yet, newest first. */
+  async catchUp(nowMs: number, signal?: AbortSignal, hasTime = () => true): Promise<void> {
     while (await this.recordPresent(nowMs)) signal?.throwIfAborted()
-    for (; this.hasQueue; await this.recordQueued(nowMs)) signal?.throwIfAborted()
+    for (; this.hasQueue && hasTime(); await this.recordQueued(nowMs)) signal?.throwIfAborted()
   }
 
   /** The newest point at which both the objects and the states of workloads are known. */
