@@ -17,6 +17,13 @@ import { deployTitle, isNamed } from './deployEvents'
 import type { Happening, Source } from './happening'
 import { idOfChange, revisionId, startOf, type Work } from './readWork'
 
+/** A step that describes a state is no change. */
+const causeAndFixOf = ({ cause, fix, lead }: ProblemOutline) =>
+  [cause, fix].map((step) => (step && step.state === undefined ? revisionId(lead.epoch, step.revision) : undefined))
+
+export const revisionsNamedBy = (records: readonly ProblemRecord[]): Set<string> =>
+  new Set(records.flatMap((record) => causeAndFixOf(outlineOf(record))).filter((id) => id !== undefined))
+
 /**
  * Returns an event for each Kubernetes incident, and the work that keeps an event of its own. An incident takes only the
  * changes that its record names, and never one that is merely near it.
@@ -28,11 +35,9 @@ export function problemEvents(source: Source, records: readonly ProblemRecord[],
   const taken = new Set<Rollout | GroupedChange>()
   const events = records.map((record) => {
     const outline = outlineOf(record)
-    const [blamed, repair] = [outline.cause, outline.fix].map((step) => {
-      if (step === undefined || step.state !== undefined) return undefined
-      const id = revisionId(outline.lead.epoch, step.revision)
-      return involvedPart(byRevision.get(id), id, record)
-    })
+    const [blamed, repair] = causeAndFixOf(outline).map((id) =>
+      id === undefined ? undefined : involvedPart(byRevision.get(id), id, record),
+    )
     const isRolledBack = repair?.rollouts[0]?.cause === 'rollback'
     // Any other deploy that has ended an incident has brought more than its repair.
     const isOnlyRepair = isRolledBack || (outline.fix?.isProven && repair?.rollouts.length === 0)

@@ -1,7 +1,9 @@
 import { groupBy } from '../../core/groupBy'
+import { timeOf } from '../../core/time/instant'
 import { overlaps } from '../../core/time/timeSpan'
 import { type ChangeEntry, entriesOf } from '../../format/changeEntries'
 import { type GroupedChange, groupedChanges, newestFirst } from '../../history/changes/groupedChanges'
+import { notListedBefore } from '../incidents/incidents'
 import { type Rollout, rolloutsOf } from '../operations/rolloutsOf'
 import type { Source } from './happening'
 import { readEdits } from './readEdits'
@@ -18,13 +20,25 @@ export const revisionId = (epoch: number, revision: bigint | string) => `${epoch
 export const idOfChange = ({ epoch, revision }: GroupedChange) => revisionId(epoch, revision)
 export const startOf = ({ epoch, fromRevision }: Rollout) => revisionId(epoch, fromRevision)
 
-/** Groups the changes by people, and those that started a rollout, as History does (ADR 0260). */
-export async function readWork(source: Source) {
+/** To find the operation of a rollout, two versions and an audit event must be decoded. */
+const maxRollouts = 500
+
+/**
+ * Groups the changes by people, and those that started a rollout, as History does (ADR 0260). The rollouts that began
+ * with a revision in `named` are read whatever their age.
+ */
+export async function readWork(source: Source, named: ReadonlySet<string>) {
   const [ofEpochs, { edits, ...others }] = await Promise.all([
     Promise.all(source.cluster.epochs.map((epoch) => rolloutsInRange(source, epoch))),
     readEdits(source),
   ])
-  const rollouts = ofEpochs.flat()
+  const all = ofEpochs.flat()
+  const oldestMs = all.map(({ startedMs }) => startedMs).sort((a, b) => b - a)[maxRollouts - 1] ?? 0
+  const rollouts = all.filter(
+    (one) => one.startedMs >= oldestMs || one.outcome === 'in-progress' || named.has(startOf(one)),
+  )
+  const omitsDeploys = rollouts.length < all.length
+  if (omitsDeploys) notListedBefore(source.scope, 'Deploys', timeOf(oldestMs))
   const known = new Set(edits.map(idOfChange))
   const starts = await changesThatStarted(
     source,
@@ -38,7 +52,7 @@ export async function readWork(source: Source) {
     return { kind, changes, rollouts: own }
   })
   const orphans = [...started.values()].map((own): Work => ({ kind: 'change', changes: [], rollouts: own }))
-  return { work: [...work, ...orphans], byPeople: new Set(edits), ...others }
+  return { work: [...work, ...orphans], byPeople: new Set(edits), omitsDeploys, ...others }
 }
 
 async function rolloutsInRange({ scope, cluster, span }: Source, of: Source['cluster']['epochs'][number]) {

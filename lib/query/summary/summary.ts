@@ -18,7 +18,7 @@ import { etcdEvents } from './etcdEvents'
 import { gapEvents, readHoles, unreadableEvent } from './gapEvents'
 import { type Happening, type Source, type SummaryScope, stateOf } from './happening'
 import { laneOf } from './laneOf'
-import { problemEvents } from './problemEvents'
+import { problemEvents, revisionsNamedBy } from './problemEvents'
 import { readWork } from './readWork'
 
 const maxProblems = 2_000
@@ -65,14 +65,16 @@ async function readCluster(source: Source, alerts: readonly FiredAlert[]) {
     const events = withAlerts(source, [unreadableEvent(source, cluster.storageError)], alerts).sort(byImportance)
     return { events, lane: laneOf(source, events, [span], []) }
   }
-  const [ofEtcd, checks, { records, unanalyzed }, { work, byPeople, rewritten, series, isCapped }, holes] =
-    await Promise.all([
-      ifAllowed(etcdEvents(source)),
-      ifAllowed(checkEvents(source)),
-      problemsWithin(scope, cluster, span, maxProblems),
-      readWork(source),
-      readHoles(source),
-    ])
+  const [ofEtcd, checks, { records, unanalyzed }, holes] = await Promise.all([
+    ifAllowed(etcdEvents(source)),
+    ifAllowed(checkEvents(source)),
+    problemsWithin(scope, cluster, span, maxProblems),
+    readHoles(source),
+  ])
+  const { work, byPeople, rewritten, series, isCapped, omitsDeploys } = await readWork(
+    source,
+    revisionsNamedBy(records),
+  )
   if (ofEtcd === null) addCaveat(scope, 'scope', "Your access does not include etcd's incidents and checks.")
   const oldest = records[maxProblems - 1]
   if (oldest !== undefined)
@@ -92,6 +94,7 @@ async function readCluster(source: Source, alerts: readonly FiredAlert[]) {
   const events = withAlerts(source, found, alerts).sort(byImportance)
   const atLeast = [
     ...(isCapped ? (['edits'] as const) : []),
+    ...(omitsDeploys ? (['deploys'] as const) : []),
     ...(oldest ? (['problems', 'failedDeploys'] as const) : []),
   ]
   return { events, lane: { ...laneOf(source, events, holes, unanalyzed), ...(atLeast.length > 0 && { atLeast }) } }

@@ -6,7 +6,7 @@ import { recordPolls } from '../../../lib/demo/history/recordPolls'
 import { createRandom } from '../../../lib/demo/random'
 import { analyzeStored } from '../../../lib/history/analysis/analyzeStored'
 import { createCluster } from './agedCluster'
-import { replayedCluster } from './replayedCluster'
+import { type ReplayedWrite, replayedCluster } from './replayedCluster'
 
 /** Records a day of the demo's controllers in which people do only what a script says, with the default alert rules. */
 
@@ -20,6 +20,8 @@ export interface Day {
   readonly minutes: number
   /** What happens in each minute since the start. */
   readonly script?: Readonly<Record<number, (world: World) => void>>
+  /** These come after the script, and no controller reacts to them. */
+  readonly later?: readonly ReplayedWrite[]
   /** The leader crashes at `crashAt`, and is down for 100 seconds. Nobody observes the members in `blind`. */
   readonly etcd?: {
     readonly crashAt?: number
@@ -44,7 +46,7 @@ export const setEntry =
 
 const activeMinutes = 14
 
-export async function scriptedDay({ name, beside, startMs, minutes, script = {}, etcd }: Day) {
+export async function scriptedDay({ name, beside, startMs, minutes, script = {}, later = [], etcd }: Day) {
   const { world, clock, stepControllers, read, take } = createCluster(startMs - 10 * minuteMs)
   const msOf = (minute: number) => startMs + minute * minuteMs
   const isActive = (minute: number) =>
@@ -70,7 +72,7 @@ export async function scriptedDay({ name, beside, startMs, minutes, script = {},
     databaseUrl: beside?.databaseUrl,
     setup,
     startMs,
-    writes: writesOf(day),
+    writes: [...writesOf(day), ...later],
     audit: day.auditEvents,
     settings: etcd && !etcd.isUnseenAfterwards ? healthyAt(msOf(minutes)) : undefined,
   }

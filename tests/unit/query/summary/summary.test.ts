@@ -5,6 +5,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { downloads } from '@/lib/api/handlers'
 import { endpoints } from '@/lib/contract'
+import { timeOf } from '@/lib/core/time/instant'
 import { hourMs, minuteMs } from '@/lib/core/time/lengths'
 import { totalsText } from '@/lib/format/summary'
 import { openOperatorWriter } from '@/lib/store'
@@ -215,37 +216,40 @@ it('reports as many events as the screen can list, and counts the others', async
   expect(keysIn(await textOf(day, 'report', { from: '-24h' }))).toEqual(expect.arrayContaining(listed))
 })
 
+const write = (second: number, name: string, generation: number, tag: string, ready: number, more = {}) => ({
+  atMs: startMs + second * 1_000,
+  key: `/registry/deployments/${name === 'solo' ? 'data' : 'shop'}/${name}`,
+  value: Buffer.from(
+    JSON.stringify({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: {
+        name,
+        namespace: name === 'solo' ? 'data' : 'shop',
+        uid: name,
+        generation,
+        managedFields: [
+          { manager: name === 'solo' ? 'tide' : 'kubectl', time: timeOf(startMs + generation * 24 * hourMs) },
+        ],
+      },
+      spec: { replicas: 1, template: { spec: { containers: [{ name, image: image(name, tag) }] } } },
+      status: {
+        observedGeneration: generation,
+        replicas: 1,
+        updatedReplicas: 1,
+        readyReplicas: ready,
+        availableReplicas: ready,
+        conditions: [
+          { type: 'Available', status: 'True' },
+          { type: 'Progressing', status: 'True', reason: ready ? 'NewReplicaSetAvailable' : 'ReplicaSetUpdated' },
+        ],
+        ...more,
+      },
+    }),
+  ),
+})
+
 it('does not say "Rolled out" of a command that was partly undone, and keeps a later failure apart from it', async () => {
-  const write = (second: number, name: string, generation: number, tag: string, ready: number, more = {}) => ({
-    atMs: startMs + second * 1_000,
-    key: `/registry/deployments/${name === 'solo' ? 'data' : 'shop'}/${name}`,
-    value: Buffer.from(
-      JSON.stringify({
-        apiVersion: 'apps/v1',
-        kind: 'Deployment',
-        metadata: {
-          name,
-          namespace: name === 'solo' ? 'data' : 'shop',
-          uid: name,
-          generation,
-          managedFields: [{ manager: name === 'solo' ? 'tide' : 'kubectl', time: `2026-01-0${generation}T00:00:00Z` }],
-        },
-        spec: { replicas: 1, template: { spec: { containers: [{ name, image: image(name, tag) }] } } },
-        status: {
-          observedGeneration: generation,
-          replicas: 1,
-          updatedReplicas: 1,
-          readyReplicas: ready,
-          availableReplicas: ready,
-          conditions: [
-            { type: 'Available', status: 'True' },
-            { type: 'Progressing', status: 'True', reason: ready ? 'NewReplicaSetAvailable' : 'ReplicaSetUpdated' },
-          ],
-          ...more,
-        },
-      }),
-    ),
-  })
   const names = ['api', 'web', 'cart', 'solo']
   const conditions = [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate' }]
   const day = await replayedCluster({
@@ -268,6 +272,27 @@ it('does not say "Rolled out" of a command that was partly undone, and keeps a l
     ]),
   )
 })
+
+it('lists only the newest deploys of a long range, says so, and keeps an older one that failed', async () => {
+  const later = Array.from({ length: 510 }, (_, at) => [
+    write(2_400 + 120 * at, 'solo', at + 2, `${at + 2}`, 0),
+    write(2_410 + 120 * at, 'solo', at + 2, `${at + 2}`, 1),
+  ])
+  const day = await scriptedDay({
+    startMs,
+    minutes: 18 * 60,
+    script: {
+      5: setImage('checkout', image('checkout', '2.0-debug')),
+      12: setImage('checkout', image('checkout', '1.9.3'), 'kubectl-rollout'),
+    },
+    later: [write(2_000, 'solo', 1, '1', 1), ...later.flat()],
+  })
+  const whole = await day.request('summary')
+  expect(whole.lanes[0].counts).toMatchObject({ deploys: 500, failedDeploys: 1 })
+  expect(totalsText(whole)).toContain('at least 500 other deploys')
+  expect(whole.caveats.map(({ text }) => text)).toContain('Deploys before 2026-01-01 01:00:00 UTC are not listed.')
+  expect(totalsText(await day.request('summary', { from: '2026-01-01T00:59:00Z' }))).toMatch(/(?<!least )500 deploys/)
+}, 120_000)
 
 it('keeps an incident open until its member is seen to work', { timeout: 120_000 }, async () => {
   const day = await scriptedDay({ startMs, minutes: 30, etcd: { crashAt: 10, isUnseenAfterwards: true } })
