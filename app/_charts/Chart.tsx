@@ -27,10 +27,9 @@ interface Track {
   readonly isAxisRight?: boolean
 }
 
-export interface ChartProps {
+interface CommonProps {
   /** The accessible name. */
   readonly label: string
-  readonly kind: ChartKind
   /** The API's unit: bytes, bytes/s, seconds, 1/s, count or ratio. */
   readonly unit: string
   readonly series: readonly ChartSeries[]
@@ -40,8 +39,6 @@ export interface ChartProps {
   readonly filled?: string | undefined
   /** The time at which the lines of a step chart end. It defaults to the end of the range. */
   readonly endMs?: number | undefined
-  /** The duration that each bar of a bar chart covers. */
-  readonly stepMs?: number | undefined
   readonly thresholds?: readonly Threshold[] | undefined
   readonly bands?: readonly Band[] | undefined
   /** Shows the markers of compactions. */
@@ -60,6 +57,13 @@ export interface ChartProps {
   /** Fades the chart to show that its data is outdated. */
   readonly stale?: boolean | undefined
 }
+
+/** `stepMs` is the length of a bucket in the response. It is undefined while that loads, and if each point is a moment. */
+export type ChartProps = CommonProps &
+  (
+    | { readonly kind: 'step'; readonly stepMs?: undefined }
+    | { readonly kind: Exclude<ChartKind, 'step'>; readonly stepMs: number | undefined }
+  )
 
 const noThresholds: readonly Threshold[] = []
 const HEAD_PX = 20
@@ -88,14 +92,15 @@ const fromTop = (stack: readonly ChartSeries[]) =>
   stack.toReversed().sort((a, b) => Number(b.isOverlay ?? false) - Number(a.isOverlay ?? false))
 
 function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
-  const { kind, unit, series, heightPx = 140, log = false, endMs, stepMs, track, legend = true } = props
+  const { kind, unit, heightPx = 140, log = false, endMs, stepMs, track, legend = true } = props
+  const series = useMemo(() => props.series.map((one) => ({ stepMs, ...one })), [props.series, stepMs])
   const { scale, gaps } = useChartScope()
   const [ref, widthPx] = useWidth<HTMLDivElement>()
   const Drawing = useLazyCode(drawingCode)
   const { shown } = useIsolation(series)
   const prepared = useMemo(
-    () => prepareLines(shown, { kind, unit, scale, gaps, widthPx, log, endMs, stepMs }),
-    [shown, kind, unit, scale, gaps, widthPx, log, endMs, stepMs],
+    () => prepareLines(shown, { kind, unit, scale, gaps, widthPx, log, endMs }),
+    [shown, kind, unit, scale, gaps, widthPx, log, endMs],
   )
   const description = useMemo(() => describeSeries(series, unit), [series, unit])
   // Drawing empty axes takes about as long as drawing the data, and would delay it.
@@ -115,6 +120,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
         legend={track === undefined && !legend ? series : undefined}
         description={props.state == null ? description : ''}
         heightPx={heightPx}
+        stepMs={stepMs}
         onPick={props.onPick}
         onEnlarge={props.onEnlarge}
         tooltip={() =>
@@ -122,7 +128,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
             <p key={one.id}>
               <Swatch color={one.color} style={one.style} box={box && !one.isOverlay} />
               <span>{one.name}</span>
-              <Reading series={kind === 'bars' ? { ...one, holds: true } : one} unit={unit} />
+              <Reading series={one} unit={unit} />
             </p>
           ))
         }

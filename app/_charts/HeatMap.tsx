@@ -48,6 +48,7 @@ export function HeatMap({ label, rows, stepMs, noun, prunedMs }: HeatMapProps) {
         label={label}
         table={() => seriesTable(rows.map(({ label: name, points }) => ({ name, points })))}
         heightPx={Math.max(1, rows.length) * (ROW_PX + GAP_PX)}
+        stepMs={stepMs}
         className="heat-area"
       >
         {prunedShare > startShare && (

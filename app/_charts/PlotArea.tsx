@@ -10,8 +10,9 @@ import {
   useRef,
   useState,
 } from 'react'
-import { contains } from '@/lib/core/time/timeSpan'
+import { contains, lengthOf } from '@/lib/core/time/timeSpan'
 import { IconButton } from '../_ui/Button'
+import { wholeBuckets } from './buckets'
 import { useChartScope } from './ChartScope'
 import { ChartTooltip } from './ChartTooltip'
 import type { ImageLegend } from './chartImage'
@@ -34,6 +35,8 @@ export interface PlotAreaProps {
   readonly description?: string | undefined
   readonly heightPx?: number | undefined
   readonly className?: string | undefined
+  /** The length of the plot's buckets, which a zoom selects whole. */
+  readonly stepMs?: number | undefined
   /** Called for a click without a drag, with the time under the pointer. */
   readonly onPick?: ((ms: number) => void) | undefined
   readonly onEnlarge?: (() => void) | undefined
@@ -53,6 +56,7 @@ export function PlotArea({
   description,
   heightPx,
   className = '',
+  stepMs,
   onPick,
   onEnlarge,
   tooltip,
@@ -81,6 +85,10 @@ export function PlotArea({
     if (box === undefined || box.width === 0) return 0
     return Math.min(1, Math.max(0, (event.clientX - box.left) / box.width))
   }
+  const zoomBetween = (from: number, to: number) => {
+    const selected = wholeBuckets({ fromMs: scale.msAt(from), toMs: scale.msAt(to) }, stepMs)
+    if (lengthOf(selected) < lengthOf(scale.span)) zoomTo(selected)
+  }
   const move = (event: PointerEvent) => {
     if (!isInsidePlot(event)) return
     const at = positionOf(event)
@@ -105,7 +113,7 @@ export function PlotArea({
     if (from === null) return
     const to = positionOf(event)
     const dragged = Math.abs(to - from) * (element.current?.clientWidth ?? 0) > DRAG_PX
-    if (dragged) zoomTo({ fromMs: scale.msAt(Math.min(from, to)), toMs: scale.msAt(Math.max(from, to)) })
+    if (dragged) zoomBetween(Math.min(from, to), Math.max(from, to))
     else onPick?.(scale.msAt(to))
   }
   const stop = () => {
@@ -125,7 +133,7 @@ export function PlotArea({
     if (event.key === '-') return zoomOut()
     if (event.key === '+') {
       const from = Math.min(0.5, Math.max(0, (ms === null ? 1 : scale.positionOf(ms)) - 0.25))
-      return zoomTo({ fromMs: scale.msAt(from), toMs: scale.msAt(from + 0.5) })
+      return zoomBetween(from, from + 0.5)
     }
     if (event.key !== 'ArrowLeft' && event.key !== 'ArrowRight') return
     event.preventDefault()

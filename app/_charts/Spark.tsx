@@ -9,6 +9,7 @@ export interface SparkProps {
   /** The accessible name. It should include the latest value. */
   readonly label: string
   readonly points: readonly (readonly [number, number | null])[]
+  readonly stepMs: number | undefined
   readonly span: TimeSpan
   readonly gaps?: readonly ChartGap[] | undefined
   readonly heightPx?: number | undefined
@@ -17,10 +18,10 @@ export interface SparkProps {
 const noGaps: readonly ChartGap[] = []
 
 /** A line without axes in a table cell. */
-export function Spark({ label, points, span, gaps = noGaps, heightPx = 24 }: SparkProps) {
+export function Spark({ label, points, stepMs, span, gaps = noGaps, heightPx = 24 }: SparkProps) {
   const paths = useMemo(
-    () => prepareSpark(points, span, gaps, { width: WIDTH, height: heightPx }),
-    [points, span, gaps, heightPx],
+    () => prepareSpark({ points, stepMs }, span, gaps, { width: WIDTH, height: heightPx }),
+    [points, stepMs, span, gaps, heightPx],
   )
   const length = Math.max(1, span.toMs - span.fromMs)
   return (

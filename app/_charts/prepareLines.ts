@@ -1,11 +1,4 @@
-import {
-  type ChartGap,
-  type ChartKind,
-  type ChartSeries,
-  gapsOfSamples,
-  MAX_SERIES,
-  prepareRows,
-} from './prepareSeries'
+import { type ChartGap, type ChartKind, type ChartSeries, MAX_SERIES, prepareRows } from './prepareSeries'
 import { prepareSteps } from './prepareSteps'
 import { type PrintedUnit, printedUnit } from './printedUnit'
 import type { XScale } from './xScale'
@@ -42,8 +35,6 @@ export interface LineOptions {
   readonly log?: boolean | undefined
   /** The time at which the lines of a step chart end. */
   readonly endMs?: number | undefined
-  /** The duration of one bar. */
-  readonly stepMs?: number | undefined
 }
 
 /** Turns series into the points that Recharts draws. A missing value stays null, so that the line has a gap. */
@@ -78,22 +69,25 @@ export function prepareLines(all: readonly ChartSeries[], options: LineOptions):
 }
 
 function pointsOf(series: readonly ChartSeries[], options: LineOptions): (readonly LinePoint[])[] {
-  const { kind, scale, stepMs = 0 } = options
-  const gaps = gapsOfSamples(options.gaps)
+  const { kind, scale, gaps } = options
   if (kind === 'step') return series.map((one) => stepPoints(one, options))
   const linePoints = (line: ChartSeries) =>
-    prepareRows([line], scale, { gaps }).map((row) => ({ x: row.position, y: row.values[0] ?? null }))
+    prepareRows([line], scale, { gaps, stepMs: line.stepMs }).map((row) => ({
+      x: row.position,
+      y: row.values[0] ?? null,
+    }))
   if (kind === 'line' || kind === 'area') return series.map(linePoints)
   const parts = series.filter(({ isOverlay }) => !isOverlay)
-  // Do not cut bars at gaps. A bar that is partly in a gap must still show the changes in the rest of its interval.
-  const rows = prepareRows(parts, scale, { stacked: true, gaps: kind === 'bars' ? [] : gaps })
+  const stepMs = parts[0]?.stepMs
+  // A bar is one shape from the start of its bucket to the end, which a gap does not cut.
+  const rows = prepareRows(parts, scale, { stacked: true, ...(kind !== 'bars' && { gaps, stepMs }) })
   return series.map((part) => {
     const index = parts.indexOf(part)
     if (index < 0) return linePoints(part)
     return rows.map(({ ms, position: place, values }) => ({
       x: place,
       y: values[index] ?? null,
-      ...(kind === 'bars' && { endX: scale.positionOf(ms + stepMs) }),
+      ...(kind === 'bars' && { endX: scale.positionOf(ms + (stepMs ?? 0)) }),
     }))
   })
 }

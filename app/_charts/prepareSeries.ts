@@ -1,4 +1,6 @@
 import { dayMs } from '@/lib/core/time/lengths'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
+import { partsOfBucket } from './buckets'
 import type { XScale } from './xScale'
 
 /**
@@ -18,7 +20,9 @@ export interface ChartSeries {
   /** A CSS colour, such as `var(--chart-1)`. */
   readonly color: string
   readonly style?: LineStyle | undefined
-  /** If true, each value stays in effect until the next point. Otherwise, each point is a sample of one moment. */
+  /** The length of the bucket that starts at each point. It defaults to the chart's. Without one, a point is a moment. */
+  readonly stepMs?: number | undefined
+  /** If true, each value stays in effect until the next point. */
   readonly holds?: true | undefined
   /** In a stacked chart, draws the series as a line over the stack. */
   readonly isOverlay?: true | undefined
@@ -66,9 +70,18 @@ const inGap = (ms: number, gaps: readonly ChartGap[]) => gaps.some((gap) => ms >
 export interface PrepareOptions {
   readonly stacked?: boolean | undefined
   readonly gaps?: readonly ChartGap[] | undefined
+  /** Draws each point over its bucket. */
+  readonly stepMs?: number | undefined
 }
 
-export function prepareRows(series: readonly ChartSeries[], scale: XScale, options: PrepareOptions = {}): ChartRow[] {
+/** A bucket without neighbours is drawn as a dot if it takes less than this share of the plot. */
+const MIN_BUCKET_SHARE = 0.01
+
+export function prepareRows(
+  series: readonly Pick<ChartSeries, 'points'>[],
+  scale: XScale,
+  options: PrepareOptions = {},
+): ChartRow[] {
   const shown = series.slice(0, MAX_SERIES)
   const gaps = options.gaps ?? []
   const rowsByTime = new Map<number, (number | null)[]>()
@@ -82,24 +95,37 @@ export function prepareRows(series: readonly ChartSeries[], scale: XScale, optio
       row[index] = value
     }
   })
-  // An empty row in the middle of each gap breaks the line, even if no point falls into the gap.
-  for (const gap of gaps) {
-    const middle = (gap.fromMs + gap.toMs) / 2
-    if (!rowsByTime.has(middle))
-      rowsByTime.set(
-        middle,
-        shown.map(() => null),
-      )
-  }
-  return [...rowsByTime.entries()]
-    .sort(([a], [b]) => a - b)
-    .map(
-      ([ms, values]): ChartRow => ({
-        ms,
-        position: scale.positionOf(ms),
-        values: inGap(ms, gaps) ? values.map(() => null) : options.stacked === true ? stack(values) : values,
-      }),
-    )
+  const empty = shown.map(() => null)
+  const rows = [
+    ...[...rowsByTime].flatMap(([ms, values]) =>
+      spansOfPoint(ms, options.stepMs, scale.span, gaps).map((span) => ({ ...span, values })),
+    ),
+    // An empty row in the middle of each gap breaks the line, even if no point falls into the gap.
+    ...gapsOfSamples(gaps).map((gap) => ({ fromMs: middleOf(gap), toMs: middleOf(gap), values: empty })),
+  ].sort((a, b) => middleOf(a) - middleOf(b))
+  const hasValue = (at: number) => rows[at]?.values.some((value) => value !== null) === true
+  return rows.flatMap((row, at) => {
+    const [startsLine, endsLine] = [!hasValue(at - 1), !hasValue(at + 1)]
+    const share = scale.positionOf(row.toMs) - scale.positionOf(row.fromMs)
+    // A line passes through the middle of each bucket, and reaches the outer edges of its first and last one.
+    const hasEdges = hasValue(at) && share > (startsLine && endsLine ? MIN_BUCKET_SHARE : 0)
+    const times = [
+      ...(hasEdges && startsLine ? [row.fromMs] : []),
+      middleOf(row),
+      ...(hasEdges && endsLine ? [row.toMs] : []),
+    ]
+    const values = options.stacked === true ? stack(row.values) : row.values
+    return times.map((ms) => ({ ms, position: scale.positionOf(ms), values }))
+  })
+}
+
+const middleOf = ({ fromMs, toMs }: TimeSpan) => (fromMs + toMs) / 2
+
+/** Returns the times over which a point is drawn. Only a sample from Prometheus can be wholly outside the recording. */
+function spansOfPoint(ms: number, stepMs: number | undefined, plot: TimeSpan, gaps: readonly ChartGap[]): TimeSpan[] {
+  if (stepMs === undefined) return inGap(ms, gapsOfSamples(gaps)) ? [] : [{ fromMs: ms, toMs: ms }]
+  const recorded = partsOfBucket(ms, stepMs, plot, gaps)
+  return recorded.length > 0 ? recorded : partsOfBucket(ms, stepMs, plot, gapsOfSamples(gaps))
 }
 
 /** Returns the bottom and top of each part. If all values are missing, all parts are null. */
@@ -128,11 +154,8 @@ export function valueAt(series: ChartSeries, ms: number, reachMs: number): numbe
   return point === undefined || ms - point[0] > reachMs ? null : point[1]
 }
 
-/**
- * Returns the gaps in which samples must be hidden. It leaves out `before` gaps, which mark time outside the recording.
- * A sample is dated at the start of its bucket, so the first one can fall into such a gap and must stay visible.
- */
-export const gapsOfSamples = (gaps: readonly ChartGap[]) => gaps.filter(({ kind }) => kind !== 'before')
+/** Returns the gaps in which samples must be hidden. A `before` gap is not one, because Prometheus can fill it. */
+const gapsOfSamples = (gaps: readonly ChartGap[]) => gaps.filter(({ kind }) => kind !== 'before')
 
 /** A value counts as current for this long, which is three scrape intervals. */
 const CURRENT_MS = 15_000
@@ -141,17 +164,20 @@ const CURRENT_MS = 15_000
 function currentValue({ points }: ChartSeries): number | null {
   const at = points.findLastIndex(([, value]) => value !== null)
   const [atMs = 0, value = null] = points[at] ?? []
-  return points.length - at <= 3 || (points.at(-1)?.[0] ?? 0) - atMs <= CURRENT_MS ? value : null
+  // The newest bucket may have had no scrape yet.
+  return points.length - at <= 2 || (points.at(-1)?.[0] ?? 0) - atMs <= CURRENT_MS ? value : null
 }
 
 /** The last sample of a series is shown for at most this many sample intervals after its time. */
 const REACH_STEPS = 3
 
-/** The value nearest to a time, or the newest value if `ms` is null. Null if nothing was measured then. */
+/** The value of the bucket or the sample nearest to a time, or the newest value if `ms` is null. Null if nothing was measured then. */
 export function readingOf(series: ChartSeries, ms: number | null, gaps: readonly ChartGap[]): number | null {
   if (ms === null) return series.holds === true ? (series.points.at(-1)?.[1] ?? null) : currentValue(series)
   if (inGap(ms, series.holds === true ? gaps : gapsOfSamples(gaps))) return null
   if (series.holds === true) return valueAt(series, ms, Number.POSITIVE_INFINITY)
+  const own = series.points.findLast(([at]) => at <= ms)
+  if (own !== undefined && ms < own[0] + (series.stepMs ?? 0)) return own[1]
   // Apply `REACH_STEPS` only after the last point. Before it, null points already mark the missing values.
   const [beforeMs = 0, lastMs = beforeMs] = series.points.slice(-2).map(([at]) => at)
   if (ms >= lastMs) return valueAt(series, ms, (lastMs - beforeMs) * REACH_STEPS)

@@ -1,5 +1,6 @@
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
-import type { ChartGap } from './prepareSeries'
+import { type ChartGap, type ChartSeries, prepareRows } from './prepareSeries'
+import { timeScale } from './xScale'
 
 /** The SVG paths of a sparkline. They break where nothing was measured. */
 export interface SparkPaths {
@@ -10,14 +11,12 @@ export interface SparkPaths {
 const round = (n: number) => Math.round(n * 10) / 10
 
 export function prepareSpark(
-  points: readonly (readonly [number, number | null])[],
+  { points, stepMs }: Pick<ChartSeries, 'points' | 'stepMs'>,
   span: TimeSpan,
   gaps: readonly ChartGap[],
   size: { readonly width: number; readonly height: number },
 ): SparkPaths {
   const high = Math.max(...points.map(([, value]) => value ?? 0), 0)
-  const length = Math.max(1, span.toMs - span.fromMs)
-  const x = (ms: number) => round(((ms - span.fromMs) / length) * size.width)
   const y = (value: number) => round(size.height - 1 - (high === 0 ? 0 : (value / high) * (size.height - 3)))
   const runs: [number, number][][] = []
   let run: [number, number][] = []
@@ -25,10 +24,10 @@ export function prepareSpark(
     if (run.length > 0) runs.push(run)
     run = []
   }
-  for (const [ms, value] of points) {
-    if (ms < span.fromMs || ms > span.toMs) continue
-    if (value === null || gaps.some((gap) => ms > gap.fromMs && ms < gap.toMs)) end()
-    else run.push([x(ms), y(value)])
+  for (const { position, values } of prepareRows([{ points }], timeScale(span), { gaps, stepMs })) {
+    if (position < 0 || position > 1) continue
+    if (typeof values[0] === 'number') run.push([round(position * size.width), y(values[0])])
+    else end()
   }
   end()
   const pathOf = (one: readonly [number, number][]) =>

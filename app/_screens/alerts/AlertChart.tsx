@@ -26,6 +26,7 @@ export function AlertChart({ alert, heightPx = 64 }: { alert: Alert; heightPx?: 
         <Chart
           label={`${ruleTitle(alert.rule)}, measured since ${formatTimestamp(span.fromMs, nowMs)}`}
           kind={series.length === 1 ? 'area' : 'line'}
+          stepMs={undefined}
           unit={alert.unit}
           series={series}
           heightPx={heightPx}

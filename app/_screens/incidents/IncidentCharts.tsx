@@ -83,6 +83,7 @@ function Track({ cluster, row: { label, unit, metric, agg, by }, members, stored
     <Chart
       label={`${label} by member`}
       kind="line"
+      stepMs={(stored ?? query.data)?.stepMs}
       unit={unit}
       series={series}
       heightPx={88}

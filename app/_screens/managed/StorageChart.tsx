@@ -32,6 +32,7 @@ export function StorageChart({ cluster, query, mergedAs, ...chart }: StorageChar
       <Chart
         {...chart}
         kind="line"
+        stepMs={result.data?.stepMs}
         unit={result.data?.unit ?? ''}
         series={series}
         heightPx={130}

@@ -22,7 +22,14 @@ export function CpuChart({ cluster }: { cluster: string }) {
   return (
     <>
       <h3>etcd CPU usage, percent of one core</h3>
-      <Chart label="CPU usage of etcd by member" kind="line" unit="ratio" series={series} heightPx={64} />
+      <Chart
+        label="CPU usage of etcd by member"
+        kind="line"
+        stepMs={data.stepMs}
+        unit="ratio"
+        series={series}
+        heightPx={64}
+      />
     </>
   )
 }

@@ -112,6 +112,7 @@ function LatencyTrack({
     <Chart
       label={`${title} by member${log ? ', logarithmic' : ''}`}
       kind="line"
+      stepMs={query.data?.stepMs}
       unit="seconds"
       series={series}
       heightPx={heightPx}
@@ -133,6 +134,7 @@ function PendingTrack({ cluster, bands }: Bands & { cluster: string }) {
       label="Proposals pending, the highest of all members"
       kind="area"
       unit="count"
+      stepMs={query.data?.stepMs}
       series={series}
       heightPx={52}
       bands={bands}
@@ -160,6 +162,7 @@ export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
       label="Recorded changes per second"
       kind="area"
       unit="1/s"
+      stepMs={query.data?.stepMs}
       series={series}
       heightPx={52}
       bands={bands}

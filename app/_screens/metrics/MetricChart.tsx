@@ -48,6 +48,7 @@ export function MetricChart({ cluster, members, title, query, warnsAt, byMember 
       <Chart
         label={title}
         kind="line"
+        stepMs={result.data?.stepMs}
         isStorage={/mvcc_(db|keys)|compact|quota/.test(query.metric)}
         {...{ unit, series, thresholds }}
         heightPx={props.heightPx ?? CHART_PX}

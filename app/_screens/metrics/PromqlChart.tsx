@@ -65,6 +65,7 @@ export function PromqlChart({ cluster, members, expr }: PromqlChartProps) {
       <Chart
         label={expr}
         kind="line"
+        stepMs={undefined}
         unit={data?.unit ?? ''}
         series={series}
         heightPx={220}

@@ -190,6 +190,7 @@ function ChangeRate({ cluster, written }: { cluster: Cluster; written: OverviewF
       <Spark
         label={`Changes per second, now ${rate === null ? 'unknown' : formatNumber(rate)}`}
         points={points}
+        stepMs={written?.stepMs}
         span={outer}
         gaps={gaps}
       />

@@ -2,20 +2,18 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useSyncExternalStore } from 'react'
+import { wholeBuckets } from '@/app/_charts/buckets'
 import { Chart } from '@/app/_charts/Chart'
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatSpan } from '@/app/_client/format'
-import { useAsOf } from '@/app/_client/freshness'
 import { useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { toServerMs } from '@/app/_client/serverClock'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { queryState } from '@/app/_ui/States'
 import { bridgeShortGaps, isUnmeasured, medianPoints } from '../members/prepareMemberSeries'
 import { noWritesTitle } from '../revisions/noWritesTitle'
 import { prepareActivity } from '../revisions/prepareActivity'
 import { overviewQueries, revisionsStepMs } from './overviewQueries'
-import { centred } from './prepareRates'
 import { withShares } from './prepareSummaries'
 import { TrackHead } from './TrackHead'
 import { useOpen } from './useOpen'
@@ -47,31 +45,21 @@ function usePlotHeight(otherTracks: number, isDemo: boolean): number {
 export function RevisionsChart({ cluster, otherTracks }: { cluster: string; otherTracks: number }) {
   const range = useRange()
   const { open, around } = useOpen(cluster)
-  const stepMs = revisionsStepMs(range)
   const queries = overviewQueries(cluster, range)
   const measured = useQuery(queries.rate)
   const counted = useQuery(queries.changes)
-  // The time after the last record is unknown, not quiet. `dataUpdatedAt` is 0 while another range loads.
-  const untilMs = useAsOf(cluster) ?? toServerMs(counted.dataUpdatedAt || Number.POSITIVE_INFINITY)
-  const { stack, summary } = useMemo(() => {
-    const countedStepMs = counted.data?.stepMs ?? 0
-    return withShares(
-      prepareActivity(counted.data, 'resource').map((part) => ({
-        ...part,
-        points: centred(part.points, countedStepMs, untilMs),
-      })),
-      counted.data?.maxTotal,
-    )
-  }, [counted.data, untilMs])
+  const { stack, summary } = useMemo(
+    () => withShares(prepareActivity(counted.data, 'resource'), counted.data?.maxTotal),
+    [counted.data],
+  )
   const hasRate = measured.data?.series.length !== 0
   const series = useMemo((): ChartSeries[] => {
-    const { series: members = [], stepMs: measuredStepMs = 0 } = measured.data ?? {}
+    const { series: members = [], stepMs = 0 } = measured.data ?? {}
     // Use the median, because a member that catches up after a restart has a higher rate than the cluster.
-    const median = bridgeShortGaps(medianPoints(members.map(({ points }) => points)), 3 * measuredStepMs)
-    const points = centred(median, measuredStepMs, untilMs)
-    const rate = { id: 'rate', name: "etcd's own rate", color: 'var(--text)', isOverlay: true, points } as const
+    const points = bridgeShortGaps(medianPoints(members.map(({ points }) => points)), 3 * stepMs)
+    const rate = { id: 'rate', name: "etcd's own rate", color: 'var(--text)', isOverlay: true, points, stepMs } as const
     return hasRate ? [rate, ...stack] : stack
-  }, [hasRate, measured.data, stack, untilMs])
+  }, [hasRate, measured.data, stack])
   const title = `${hasRate ? 'Revisions' : 'Changes'} per second`
   const group = useHasKubernetes(cluster) ? 'resource' : 'prefix'
   const heightPx = usePlotHeight(otherTracks, useSteadyCluster(cluster)?.demo === true)
@@ -81,17 +69,18 @@ export function RevisionsChart({ cluster, otherTracks }: { cluster: string; othe
       <TrackHead title={title} summary={failure || (counted.isPlaceholderData ? undefined : summary)}>
         <small>
           {measured.isError && "etcd's own rate could not be loaded. "}
-          Stacked by {group}, averaged over {formatSpan(counted.data?.stepMs ?? stepMs)}
+          Stacked by {group}, averaged over {formatSpan(counted.data?.stepMs ?? revisionsStepMs(range))}
         </small>
       </TrackHead>
       <Chart
         label={title}
         kind="stacked"
+        stepMs={counted.data?.stepMs}
         unit="1/s"
         series={series}
         heightPx={heightPx}
         track={{ title: '', isAxisRight: true }}
-        onPick={(ms) => open('history', around(ms), { noise: '1' })}
+        onPick={(ms) => open('history', wholeBuckets(around(ms), counted.data?.stepMs), { noise: '1' })}
         state={
           isUnmeasured(series)
             ? queryState(measured.isPending ? measured : counted, {

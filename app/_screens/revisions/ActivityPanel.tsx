@@ -51,6 +51,7 @@ export function ActivityPanel({ cluster }: { cluster: string }) {
           <Chart
             label={`${metric === 'bytes' ? 'Bytes' : 'Changes'} per second by ${byOptions.find(({ value }) => value === by)?.label.toLowerCase()}`}
             kind="stacked"
+            stepMs={query.data?.stepMs}
             unit={unit}
             series={series}
             heightPx={236}

@@ -21,7 +21,7 @@ export function ActivityTable({ series, unit, stepMs }: ActivityTableProps) {
   const cursorMs = useCursor()
   const bucketMs = shownBucketMs(series, cursorMs)
   const rateOf = (row: ActivitySeries) =>
-    bucketMs === null ? null : readingOf(row, cursorMs ?? bucketMs, cursorMs === null ? [] : gaps)
+    bucketMs === null ? null : readingOf({ ...row, stepMs }, cursorMs ?? bucketMs, cursorMs === null ? [] : gaps)
   const rates = series.map(rateOf).filter((rate) => rate !== null)
   const total = rates.length === 0 ? null : rates.reduce((sum, rate) => sum + rate, 0)
   return (

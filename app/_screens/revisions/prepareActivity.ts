@@ -74,13 +74,12 @@ export function formatShownCount(
   return total > named ? `${named} of ${formatCount(total)} shown, the rest as other` : `all ${total} shown`
 }
 
-/** Returns the start of the bucket that is nearest to the cursor, or else of the newest one that has a rate. */
+/** Returns the start of the bucket at the cursor, or else of the newest one that has a rate. */
 export function shownBucketMs(series: readonly ActivitySeries[], cursorMs: number | null): number | null {
   const points = series[0]?.points ?? []
   if (cursorMs === null)
     return points.findLast((_, at) => series.some((row) => row.points[at]?.[1] != null))?.[0] ?? null
-  const distanceOf = (ms: number | null) => (ms === null ? Number.POSITIVE_INFINITY : Math.abs(ms - cursorMs))
-  return points.reduce<number | null>((nearest, [ms]) => (distanceOf(ms) < distanceOf(nearest) ? ms : nearest), null)
+  return (points.findLast(([ms]) => ms <= cursorMs) ?? points[0])?.[0] ?? null
 }
 
 /** Names the period of a rate: "12 h from 1 Jan 12:00". */

@@ -109,6 +109,7 @@ export function BacktestPanel({
           <Chart
             label="What the rule measures, with its thresholds and the times at which it would have fired"
             kind="line"
+            stepMs={undefined}
             unit={unit}
             series={series}
             heightPx={300}

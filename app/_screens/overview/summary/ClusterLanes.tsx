@@ -2,16 +2,14 @@
 
 import { useState } from 'react'
 import { useWidth } from '@/app/_charts/useWidth'
-import { roundTimes } from '@/app/_charts/xScale'
+import { roundTimes, tickLabel } from '@/app/_charts/xScale'
 import { formatTimestamp, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Summary, SummaryLane } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
-import { dayMs } from '@/lib/core/time/lengths'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
-import { formatClockShort, formatDay } from '@/lib/format/units'
 import { laneText, laneTone, legendOf, placed, shownLanes } from './prepareLanes'
 
 const PX_PER_TICK = 110
@@ -29,7 +27,7 @@ export function ClusterLanes({ lanes, from, to }: Pick<Summary, 'lanes' | 'from'
         <div ref={ref}>
           {ticks.map((ms) => (
             <span key={ms} style={placed(span, ms)}>
-              {stepMs >= dayMs || formatClockShort(ms) === '00:00' ? formatDay(ms) : formatClockShort(ms)}
+              {tickLabel(ms, stepMs)}
             </span>
           ))}
         </div>

@@ -227,12 +227,14 @@ it('shades heat map cells from zero to the maximum and omits cells in gaps', () 
 
 it('breaks a sparkline at missing values', () => {
   const { line } = prepareSpark(
-    [
-      [1_000_000, 1],
-      [1_020_000, 1],
-      [1_040_000, null],
-      [1_060_000, 1],
-    ],
+    {
+      points: [
+        [1_000_000, 1],
+        [1_020_000, 1],
+        [1_040_000, null],
+        [1_060_000, 1],
+      ],
+    },
     span,
     [],
     { width: 100, height: 24 },

@@ -78,6 +78,31 @@ describe('chart points', () => {
     expect([2, 9].map((nulls) => readingOf(stopped(nulls), null, []))).toEqual([7, null])
   })
 
+  it('shows no current value for a member that has been down for a whole long bucket', () => {
+    const readingAfter = (nulls: number) =>
+      readingOf({ points: [7, ...Array(nulls).fill(null)].map((value, at) => [at * 120_000, value]) }, null, [])
+    expect([1, 2].map(readingAfter)).toEqual([7, null])
+  })
+
+  it('fills a range that is shorter than a bucket, and draws a narrow bucket without neighbours as a dot', () => {
+    const drawn = (stepMs: number, firstMs: number) =>
+      prepareLines([{ ...series([5], firstMs), stepMs }], options).lines[0]
+    expect(drawn(1_000, 0).points.map(({ x }) => x)).toEqual([0, 0.5, 1])
+    expect(drawn(0.5, 50).isolated).toEqual([{ x: 0.5025, y: 5 }])
+  })
+
+  it('draws the recorded parts of a bucket, and samples from before the recording', () => {
+    const drawn = (gap) => prepareLines([{ ...series([5]), stepMs: 100 }], { ...options, gaps: [gap] }).lines[0].points
+    expect(
+      drawn({ fromMs: 20, toMs: 60 })
+        .map(({ x, y }) => `${x}:${y}`)
+        .join(' '),
+    ).toBe('0:5 0.1:5 0.2:5 0.4:null 0.6:5 0.8:5 1:5')
+    expect(drawn({ fromMs: 0, toMs: 60, kind: 'before' }).map(({ x }) => x)).toEqual([0.6, 0.8, 1])
+    expect(drawn({ fromMs: 0, toMs: 100, kind: 'before' }).map(({ y }) => y)).toEqual([5, 5, 5])
+    expect(drawn({ fromMs: 0, toMs: 100 }).map(({ y }) => y)).toEqual([null])
+  })
+
   it('includes the step in which recording started', () => {
     const gaps = [{ fromMs: 0, toMs: 95, reason: '', kind: 'before' }]
     expect(prepareLines([series([5], 90)], { ...options, gaps }).lines[0].isolated).toEqual([{ x: 0.9, y: 5 }])

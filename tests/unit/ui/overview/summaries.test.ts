@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { prepareLines } from '@/app/_charts/prepareLines'
+import { prepareRows } from '@/app/_charts/prepareSeries'
 import { timeScale } from '@/app/_charts/xScale'
-import { centred } from '@/app/_screens/overview/prepareRates'
 import { leaderSummary, withShares } from '@/app/_screens/overview/prepareSummaries'
 import { ratesOfCounts } from '@/lib/format/countRates'
 
@@ -37,10 +37,15 @@ it('draws a steady rate as steady up to the last record, and nothing after it', 
     [10_000, 5_000],
     [20_000, 0],
   ]
-  expect(centred(ratesOfCounts({ stepMs: 10_000, partialBuckets }, counts), 10_000, 15_000)).toEqual([
+  const points = ratesOfCounts({ stepMs: 10_000, partialBuckets }, counts)
+  const gaps = [{ fromMs: 15_000, toMs: 30_000, reason: 'Not recorded yet' }]
+  const rows = prepareRows([{ points }], timeScale({ fromMs: 0, toMs: 30_000 }), { stepMs: 10_000, gaps })
+  expect(rows.map(({ ms, values }) => [ms, ...values])).toEqual([
+    [0, 2],
     [5_000, 2],
     [12_500, 2],
-    [20_000, null],
+    [15_000, 2],
+    [22_500, null],
   ])
 })
 
