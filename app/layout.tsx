@@ -5,7 +5,6 @@ import '@fontsource-variable/inter/wght.css'
 import '@fontsource-variable/jetbrains-mono/wght.css'
 import './globals.css'
 import { buildHeader, streamPositionHeader } from '@/lib/contract/plain'
-import { earlyRequestsScript } from './_client/earlyRequests'
 import { Providers } from './providers'
 
 export const metadata: Metadata = {
@@ -21,16 +20,10 @@ export default async function RootLayout({ children }: { children: ReactNode }) 
   const chosen = (await cookies()).get('etcdscope-theme')?.value
   const streamPosition = (await headers()).get(streamPositionHeader) ?? ''
   const build = (await headers()).get(buildHeader)
-  const nonce = /'nonce-([^']+)'/.exec((await headers()).get('content-security-policy') ?? '')?.[1]
   const theme = chosen !== undefined && themes.has(chosen) ? chosen : undefined
   return (
     // ThemeToggle sets data-theme directly, so the attribute can differ from what React rendered.
     <html lang="en" data-theme={theme} data-build={build} suppressHydrationWarning>
-      <head>
-        <script nonce={nonce} suppressHydrationWarning>
-          {earlyRequestsScript}
-        </script>
-      </head>
       <body>
         <Providers streamPosition={streamPosition}>{children}</Providers>
       </body>

@@ -15,7 +15,15 @@ const projectSettings = ['package.json', 'package-lock.json', 'tsconfig.json']
 const serverInputs = ['lib', 'prisma', ...projectSettings]
 /** The import rules keep the web UI from loading any other module of `lib`. */
 const webUiModules = ['lib/contract', 'lib/core', 'lib/format']
-const webUiInputs = ['app', 'public', ...webUiModules, 'next.config.js', 'postcss.config.mjs', ...projectSettings]
+const webUiInputs = [
+  'app',
+  'public',
+  ...webUiModules,
+  'instrumentation-client.ts',
+  'next.config.js',
+  'postcss.config.mjs',
+  ...projectSettings,
+]
 
 /**
  * Installs and builds what a checkout needs. Each step runs only if its inputs have changed.

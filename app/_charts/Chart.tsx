@@ -18,9 +18,6 @@ import { type ChartKind, type ChartSeries, MAX_SERIES } from './prepareSeries'
 import { useWidth } from './useWidth'
 import { ZoomButtons } from './ZoomButtons'
 
-// Recharts downloads while the screen's data loads.
-if (typeof window !== 'undefined') void drawingCode.preload()
-
 interface Track {
   readonly title: string
   /** Moves the value axis to the right, which leaves the whole left column to the legend. */

@@ -9,6 +9,7 @@ import {
   preloadedRoutes,
   type ResponseOf,
   type Route,
+  recentAnswer,
   routes,
   serverTimeHeader,
 } from '@/lib/contract/plain'
@@ -16,7 +17,6 @@ import { withBasePath } from '@/lib/core/basePath'
 import { parseExactJson } from '@/lib/core/json/exactJson'
 import { interrupted, NO_RESPONSE, problemOf, signInNeeded, unreachable } from './apiProblem'
 import { withBrowserKey } from './browserKey'
-import { readOptions, takeEarlyResponse } from './earlyRequests'
 import { connectivity } from './live/connectivity'
 import { observeBuild } from './live/upgrade'
 import { observeServerTime } from './serverClock'
@@ -109,23 +109,22 @@ export async function requestText<N extends EndpointName>(
   // A server that hangs fails no request. The clusters are polled and cheap, so their request stands for all.
   const overdue = name === 'clusters' ? setTimeout(() => connectivity.markLostIfSilent(HANG_MS), HANG_MS) : undefined
   const url = endpointHref(name, params as Omit<Input<N>, 'body'>)
-  const early = route.method === undefined ? takeEarlyResponse(name, url) : undefined
-  const sentMs = unusedPreloads.delete(name) || early ? 0 : performance.now()
-  const send = () =>
-    fetch(url, {
-      ...readOptions,
-      signal: signal ?? null,
-      ...(route.method !== undefined && {
-        method: route.method,
-        headers: {
-          accept: 'application/json',
-          ...(body !== undefined && { 'content-type': 'application/json' }),
-          ...headers,
-        },
-      }),
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-    })
-  const response = await (early?.then((found) => found ?? send()) ?? send())
+  const sentMs = unusedPreloads.delete(name) ? 0 : performance.now()
+  const response = await fetch(url, {
+    // If a redirect to a sign-in page on another origin were followed, it would fail like a lost connection.
+    redirect: 'manual',
+    headers: { accept: 'application/json', 'cache-control': recentAnswer },
+    signal: signal ?? null,
+    ...(route.method !== undefined && {
+      method: route.method,
+      headers: {
+        accept: 'application/json',
+        ...(body !== undefined && { 'content-type': 'application/json' }),
+        ...headers,
+      },
+    }),
+    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+  })
     .catch((error) => {
       // The caller aborted the request, which is not a connection failure.
       if (signal?.aborted === true) throw error

@@ -33,7 +33,7 @@ export const useDemoStep = () => useQuery({ ...clustersQuery, select: (list) => 
 export const useClustersSelector = <T>(pick: (clusters: readonly Cluster[]) => T): T | undefined =>
   useQuery({ ...clustersQuery, select: ({ items }) => pick(items) }).data
 
-const onlyName = ({ items }: { items: Cluster[] }) => (items.length === 1 ? (items[0]?.name ?? null) : null)
+export const onlyName = ({ items }: { items: Cluster[] }) => (items.length === 1 ? (items[0]?.name ?? null) : null)
 
 /** The name of the only cluster. Null if there are several or the list failed, and undefined while it loads. */
 export function useOnlyCluster(): string | null | undefined {

@@ -1,77 +1,18 @@
 'use client'
 
-import { Component, type ComponentType, type ReactNode } from 'react'
+import { Component, type ReactNode } from 'react'
 import { RecordedState } from '@/app/_client/freshness'
-import { LazyCode, useLazyCode } from '@/app/_client/lazyCode'
+import { useLazyCode } from '@/app/_client/lazyCode'
 import { useClustersSelector } from '@/app/_client/queries'
 import { usePageFailure } from '@/app/_client/usePageFailure'
 import { Button } from '@/app/_ui/Button'
 import { LoadingState } from '@/app/_ui/States'
-import { type FallbackScreen, replacementOf } from './replacementOf'
-import { type FoundScreen, findScreen, type ScreenPath, type ScreenProps } from './screenPaths'
-
-type ScreenComponent = ComponentType<ScreenProps>
-type ScreenId = ScreenPath | FallbackScreen
-
-const loaders: Readonly<Record<ScreenId, () => Promise<ScreenComponent>>> = {
-  '': async () => (await import('./overview/OverviewScreen')).OverviewScreen,
-  'all/history': async () => (await import('./history/all/AllHistoryScreen')).AllHistoryScreen,
-  overview: async () => (await import('./overview/ClusterOverview')).ClusterOverview,
-  incidents: async () => (await import('./incidents/IncidentsScreen')).IncidentsScreen,
-  'incidents/:id': async () => (await import('./incidents/IncidentScreen')).IncidentScreen,
-  metrics: async () => (await import('./metrics/MetricsScreen')).MetricsScreen,
-  members: async () => (await import('./members/MembersScreen')).MembersScreen,
-  'members/incidents/:term': async () =>
-    (await import('./members/leaderChanges/LeaderChangeScreen')).LeaderChangeScreen,
-  'members/log': async () => (await import('./members/log/EtcdLogScreen')).EtcdLogScreen,
-  'members/leases': async () => (await import('./members/leases/LeasesScreen')).LeasesScreen,
-  'members/leases/:epoch/:revision': async () => (await import('./applications/TakeoverScreen')).TakeoverScreen,
-  revisions: async () => (await import('./revisions/RevisionsScreen')).RevisionsScreen,
-  workloads: async () => (await import('./workloads/WorkloadsScreen')).WorkloadsScreen,
-  'workloads/configuration': async () =>
-    (await import('./workloads/configuration/ConfigurationScreen')).ConfigurationScreen,
-  'workloads/releases': async () => (await import('./workloads/releases/ReleasesScreen')).ReleasesScreen,
-  'workloads/drift': async () => (await import('./workloads/drift/DriftScreen')).DriftScreen,
-  'workloads/:kind/:namespace/:name': async () => (await import('./workloads/workload/WorkloadScreen')).WorkloadScreen,
-  history: async () => (await import('./history/HistoryScreen')).HistoryScreen,
-  'history/object': async () => (await import('./history/object/ObjectScreen')).ObjectScreen,
-  'history/operations/:id': async () => (await import('./history/operation/OperationScreen')).OperationScreen,
-  'history/requests': async () => (await import('./history/requests/RequestsScreen')).RequestsScreen,
-  'history/users': async () => (await import('./history/users/AuthChangesScreen')).AuthChangesScreen,
-  keys: async () => (await import('./keys/KeysScreen')).KeysScreen,
-  compare: async () => (await import('./compare/CompareScreen')).CompareScreen,
-  alerts: async () => (await import('./alerts/AlertsScreen')).AlertsScreen,
-  'alerts/firing/:id': async () => (await import('./alerts/AlertScreen')).AlertScreen,
-  'alerts/rules': async () => (await import('./alerts/rules/RulesScreen')).RulesScreen,
-  'alerts/rules/:id': async () => (await import('./alerts/rules/RuleScreen')).RuleScreen,
-  'alerts/silences': async () => (await import('./alerts/silences/SilencesScreen')).SilencesScreen,
-  'alerts/channels': async () => (await import('./alerts/channels/ChannelsScreen')).ChannelsScreen,
-  'alerts/history': async () => (await import('./alerts/history/AlertHistoryScreen')).AlertHistoryScreen,
-  record: async () => (await import('./record/RecordScreen')).RecordScreen,
-  settings: async () => (await import('./settings/SettingsScreen')).SettingsScreen,
-  'settings/connect': async () => (await import('./settings/connect/ConnectScreen')).ConnectScreen,
-  'settings/people': async () => (await import('./settings/people/PeopleScreen')).PeopleScreen,
-  'settings/general': async () => (await import('./settings/GeneralScreen')).GeneralScreen,
-  'settings/log': async () => (await import('./settings/log/LogScreen')).LogScreen,
-  'not-connected': async () => (await import('./settings/connect/NotConnectedScreen')).NotConnectedScreen,
-  nodes: async () => (await import('./managed/NodesScreen')).NodesScreen,
-  storage: async () => (await import('./managed/StorageScreen')).StorageScreen,
-}
-const screens = Object.fromEntries(
-  Object.entries(loaders).map(([path, download]) => [path, new LazyCode(download)]),
-) as Readonly<Record<ScreenId, LazyCode<ScreenComponent>>>
-
-/** Starts downloading a screen's code early, while the data that determines its time range is still loading. */
-export const loadScreen = (path: ScreenPath): Promise<boolean> => screens[path].preload()
-
-// Start loading the first screen while the layout is still hydrating.
-const initialScreen = typeof window === 'undefined' ? null : findScreen(window.location.pathname)
-if (initialScreen !== null) void loadScreen(initialScreen.path)
-// With only one cluster, the landing page shows that cluster's overview, so start loading the overview too.
-if (initialScreen?.path === '') void loadScreen('overview')
+import { replacementOf } from './replacementOf'
+import { type ScreenId, screenCode } from './screenCode'
+import type { FoundScreen, ScreenProps } from './screenPaths'
 
 function LazyScreen({ path, ...props }: ScreenProps & { readonly path: ScreenId }) {
-  const ScreenComponent = useLazyCode(screens[path])
+  const ScreenComponent = useLazyCode(screenCode[path])
   return ScreenComponent === undefined ? <LoadingState /> : <ScreenComponent {...props} />
 }
 

@@ -2,13 +2,15 @@ import type { QueryClient } from '@tanstack/react-query'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { type QueriedRange, spanMsOf } from '@/app/_client/pageRange'
 import { firingAlertsQuery, memberStatesQuery } from '@/app/_client/queries'
+import { serverNowMs } from '@/app/_client/serverClock'
+import type { Range } from '@/app/_client/urlState'
 import { apiQuery } from '@/app/_client/useApi'
 import { workloadCountsQuery } from '@/app/_client/workloadQueries'
 import { pageOfParam } from '@/app/_ui/pageOfParam'
 import type { Cluster } from '@/lib/contract'
 import { hasMemberData, type RouteName } from '@/lib/contract/plain'
 import * as history from './history/filters/historyFilters'
-import { firstPageQuery, logTotalsQuery } from './history/log/logQueries'
+import { firstPageQuery, logTotalsQuery, rangeBackTo } from './history/log/logQueries'
 import { levelQuery } from './keys/keysQueries'
 import { overviewQueries, problemsQuery } from './overview/overviewQueries'
 import { revisionsQueries } from './revisions/revisionsQueries'
@@ -22,6 +24,8 @@ export interface ScreenAddress {
   readonly client: QueryClient
   readonly cluster: Cluster
   readonly range: QueriedRange
+  /** Returns the range of a screen that has its own default. */
+  readonly rangeWith: (screenDefault: Range | null) => QueriedRange
   /** False if the URL has neither a range nor a zoom. */
   readonly isChosen: boolean
   readonly search: URLSearchParams
@@ -91,10 +95,11 @@ export const firstQueries: Partial<Record<ScreenPath, (address: ScreenAddress) =
       isFull: showsAllOfWorkload(search),
     }),
   }),
-  history({ cluster, range, isChosen, search }) {
+  history({ cluster, rangeWith, search }) {
     const filters = history.parseFilters(search)
-    // A search has its own default range, and shows its first matches in two steps.
-    if (history.isSearching(filters) || (!isChosen && history.coversAllHistory(filters))) return {}
+    const range = rangeWith(
+      rangeBackTo(cluster, history.coversAllHistory(filters) ? cluster.firstTime : null, serverNowMs()),
+    )
     return {
       changes: firstPageQuery(cluster.name, { ...history.requestParams(filters), ...range.params }),
       activity: logTotalsQuery(cluster.name, range),

@@ -39,7 +39,11 @@ const entries = {
   },
   revisions: {},
   workloads: { tab: ['Workloads', 'workloads'] },
-  'workloads/releases': { tab: ['Helm releases', 'releases'], keywords: 'chart upgrade install rollback' },
+  'workloads/releases': {
+    tab: ['Helm releases', 'releases'],
+    section: 'workloads/releases',
+    keywords: 'chart upgrade install rollback',
+  },
   'workloads/drift': { tab: ['Drift', 'drift'], keywords: 'hand manual edits helm argo cd flux gitops out of sync' },
   'workloads/configuration': {
     tab: ['Stale config', 'podConfig'],
@@ -129,3 +133,9 @@ export function findScreen(requested: string): FoundScreen | null {
   }
   return null
 }
+
+/** Like `findScreen`, but the landing page shows the overview of the only cluster. */
+export const shownScreen = (pathname: string, onlyCluster: string | null | undefined): FoundScreen | null =>
+  onlyCluster && withoutBasePath(pathname) === '/'
+    ? { path: 'overview', cluster: onlyCluster, parts: [] }
+    : findScreen(pathname)

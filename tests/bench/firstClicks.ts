@@ -34,10 +34,10 @@ export const timeFirstClicks = timing(async (page, url, screen, clusterUrl) => {
   return clickMs(page, url, screen)
 })
 
-/** The browser has opened the address before, as it has a page that someone opens every day. */
+/** A first visit has a new browser context, without cached files, compiled code or storage. */
 export const timeLoads = timing(async (page, url, screen) => {
-  await firstViewOf(page, url, screen)
-  return loadMs(page, url, screen)
+  await using visitor = await page.context().browser().newPage({ viewport: page.viewportSize() })
+  return await loadMs(visitor, url, screen)
 })
 
 /** Returns the median over the screens, and the checkout's slowest screen. */

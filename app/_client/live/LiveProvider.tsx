@@ -6,7 +6,6 @@ import { createContext, type ReactNode, useContext, useEffect, useState } from '
 import type { ChangedFrame } from '@/lib/contract'
 import { basePath } from '@/lib/core/basePath'
 import { probeServer } from '../api'
-import { dropEarlyResponses } from '../earlyRequests'
 import { useUrlState } from '../useUrlState'
 import { connectivity, useConnectivity } from './connectivity'
 import { forgetPurged } from './purges'
@@ -134,7 +133,6 @@ function follow(client: QueryClient, onState: (state: 'open' | 'polling') => voi
   const stream = shareStream(
     {
       onFrame: (frame) => {
-        dropEarlyResponses()
         // An open stream outlives a proxy's session, and each of its frames would cause requests that fail.
         if (needsSignIn()) hasSkippedFrames = true
         else if (frame.topic === 'purges') forgetPurged(client)

@@ -5,7 +5,7 @@ import { useMemo, useState } from 'react'
 import { useCluster } from '@/app/_client/queries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
 import { MAX_SUM_AGE_MS } from '@/app/_client/refreshPolicies'
-import { defaultRange, type Range, widerRange } from '@/app/_client/urlState'
+import type { Range } from '@/app/_client/urlState'
 import { useApi } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { WithSide } from '@/app/_ui/SidePanel'
@@ -17,6 +17,7 @@ import { type FilterActions, useHistoryFilters } from './filters/useHistoryFilte
 import { AuthorNote } from './log/AuthorNote'
 import { ChangesPanel } from './log/ChangesPanel'
 import { ExportMenu } from './log/ExportMenu'
+import { rangeBackTo } from './log/logQueries'
 import { FoundOperations } from './log/OperationParts'
 import { SearchLimitNote } from './log/SearchLimitNote'
 import { useChangeLog } from './log/useChangeLog'
@@ -91,12 +92,6 @@ function History({ cluster, actions }: { cluster: string; actions: FilterActions
   )
 }
 
-/**
- * Added to the current time when the default range is sized. Without it, the oldest changes could fall out of the range
- * before the page's clock next advances.
- */
-const AGE_MARGIN_MS = 10_000
-
 /** The default range covers all history for a search, author or resource. Otherwise, it covers the newest match. */
 function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
   const { nowMs } = useRange()
@@ -105,8 +100,7 @@ function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null
   const newestParams = { cluster, ...requestParams(filters), limit: 1, order: 'desc' } as const
   const refresh = { everyMs: MAX_SUM_AGE_MS }
   const newest = useApi('changes', isSearch ? null : newestParams, { refresh, isAuxiliary: true }).data?.items[0]
-  if (clusterInfo === undefined || clusterInfo.firstTime === null || clusterInfo.state === 'archived') return null
-  const from = isSearch ? clusterInfo.firstTime : newest?.at
-  const wider = from === undefined ? null : widerRange(nowMs - Date.parse(from))
-  return wider ?? defaultRange(clusterInfo, nowMs + AGE_MARGIN_MS)
+  return clusterInfo === undefined
+    ? null
+    : rangeBackTo(clusterInfo, isSearch ? clusterInfo.firstTime : newest?.at, nowMs)
 }

@@ -2,7 +2,7 @@
 
 import dynamic from 'next/dynamic'
 import { usePathname } from 'next/navigation'
-import { type ReactNode, useEffect, useMemo, useState } from 'react'
+import { type ReactNode, useEffect, useMemo, useState, useSyncExternalStore } from 'react'
 import { flushSync } from 'react-dom'
 import { ChartScope } from '@/app/_charts/ChartScope'
 import { CursorProvider } from '@/app/_charts/cursor'
@@ -19,7 +19,7 @@ import { useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useTimeZone } from '@/app/_client/useTimeZone'
 import { Screen } from '@/app/_screens/Screen'
-import { type FoundScreen, findScreen, rangeFitOf } from '@/app/_screens/screenPaths'
+import { type FoundScreen, findScreen, rangeFitOf, shownScreen } from '@/app/_screens/screenPaths'
 import { LoadingState, UnknownState } from '../States'
 import { CommandPalette } from './CommandPalette'
 import { ConfigurationNote } from './ConfigurationNote'
@@ -51,15 +51,40 @@ function focusFirst(selector: string): boolean {
   return element !== null
 }
 
-/** The sidebar and header around every screen. All charts inside share one range and one cursor. */
+const subscribeToNothing = () => () => undefined
+
+/**
+ * The server renders only an outline. The first responses arrive before hydration, so the frame would not match HTML that
+ * was rendered without them.
+ */
 export function Frame() {
+  const isInBrowser = useSyncExternalStore(
+    subscribeToNothing,
+    () => true,
+    () => false,
+  )
+  const isScreen = findScreen(usePathname()) !== null
+  if (isInBrowser) return <FilledFrame />
+  if (!isScreen) return null
+  return (
+    <div className="app">
+      <div className="rail" />
+      <div className="app-body">
+        {/* The spaces make the browser load both fonts. */}
+        <div className="header">
+          &nbsp;<span className="mono">&nbsp;</span>
+        </div>
+      </div>
+    </div>
+  )
+}
+
+/** The sidebar and header around every screen. All charts inside share one range and one cursor. */
+function FilledFrame() {
   const pathname = usePathname()
   const only = useOnlyCluster()
   const landing = pathname === '/' ? only : null
-  const found = useMemo(
-    (): FoundScreen | null => (landing ? { path: 'overview', cluster: landing, parts: [] } : findScreen(pathname)),
-    [pathname, landing],
-  )
+  const found = useMemo(() => shownScreen(pathname, landing), [pathname, landing])
   const cluster = found?.cluster ?? null
   const hasKubernetes = useHasKubernetes(cluster)
   const isManaged = useIsManaged(cluster)

@@ -5,7 +5,7 @@ import { drawingCode } from '@/app/_charts/drawingCode'
 import { connectivity } from '@/app/_client/live/connectivity'
 import { useUrlState } from '@/app/_client/useUrlState'
 import { firstQueries } from '@/app/_screens/firstQueries'
-import { loadScreen } from '@/app/_screens/Screen'
+import { screenCode } from '@/app/_screens/screenCode'
 import type { ScreenPath } from '@/app/_screens/screenPaths'
 import { useScreenHasLoaded } from './useScreenHasLoaded'
 
@@ -14,11 +14,11 @@ const nextIdleTime = () => new Promise((resolve) => (window.requestIdleCallback 
 
 async function loadMainScreens(signal: AbortSignal): Promise<void> {
   const paths = Object.keys(firstQueries) as ScreenPath[]
-  for (const load of [() => drawingCode.preload(), ...paths.map((path) => () => loadScreen(path))]) {
+  for (const code of [drawingCode, ...paths.map((path) => screenCode[path])]) {
     await nextIdleTime()
     // A script that has failed to load is not requested again before a reload.
     if (signal.aborted || connectivity.current().asOfMs !== null) return
-    if (!(await load())) return
+    if (!(await code.preload())) return
   }
 }
 

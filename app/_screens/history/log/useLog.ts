@@ -5,20 +5,12 @@ import { useCallback, useRef, useState } from 'react'
 import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 import { purgesSeen } from '@/app/_client/live/purges'
 import { pollWhileUnfinished } from '@/app/_client/responseCaveats'
-import { hasCaveat } from '@/lib/contract/plain'
-import { appendOlderPage, type ChangeLog, withoutLimit } from './mergePages'
-import { type PageSizes, readNewest } from './readNewest'
+import { appendOlderPage, type ChangeLog } from './mergePages'
+import { type LogSource, readLog } from './readLog'
+import type { PageSizes } from './readNewest'
 import { type OlderMatches, useOlderMatches } from './useOlderMatches'
 
 const AUTHORS_EVERY_MS = 5000
-/** The first matches of a search fill a window. */
-const PREVIEW_CHANGES = 25
-
-export interface PageRequest {
-  readonly limit: number
-  readonly cursor?: string | undefined
-  readonly values?: 'false'
-}
 
 export interface ChangeLogState {
   readonly query: UseQueryResult<ChangeLog>
@@ -35,34 +27,23 @@ export interface ChangeLogState {
  */
 export function useLog(
   queryKey: readonly unknown[],
-  readPage: (page: PageRequest, signal?: AbortSignal) => Promise<ChangeLog>,
+  readPage: LogSource['readPage'],
   sizes: PageSizes,
   { isSearch = false, isAuxiliary = false } = {},
 ): ChangeLogState {
   const client = useQueryClient()
   const authorsReadMs = useRef(0)
+  const areAuthorsDue = () => {
+    const isDue = performance.now() - authorsReadMs.current >= AUTHORS_EVERY_MS
+    if (isDue) authorsReadMs.current = performance.now()
+    return isDue
+  }
   const olderMatches = useOlderMatches(hashKey([...queryKey, purgesSeen()]), (cursor, signal) =>
     readPage({ limit: sizes.older, cursor }, signal),
   )
   const query = useQuery({
     ...keepAcrossRanges({ queryKey, isAuxiliary }),
-    queryFn: async ({ signal }): Promise<ChangeLog> => {
-      const loaded = () => {
-        const log = client.getQueryData<ChangeLog>(queryKey)
-        return log?.isPreview ? undefined : log
-      }
-      const before = loaded()
-      const isDue = before !== undefined && performance.now() - authorsReadMs.current >= AUTHORS_EVERY_MS
-      if (isDue) authorsReadMs.current = performance.now()
-      if (before === undefined && isSearch) {
-        const preview = await readPage({ limit: PREVIEW_CHANGES, values: 'false' }, signal)
-        if (!hasCaveat(preview, 'limit') && preview.nextCursor === null) return preview
-        if (preview.items.length > 0)
-          client.setQueryData<ChangeLog>(queryKey, { ...preview, caveats: withoutLimit(preview), isPreview: true })
-      }
-      const depth = isDue ? 'authors' : isSearch ? 'head' : 'few'
-      return readNewest({ loaded, read: (limit) => readPage({ limit }, signal), sizes, depth })
-    },
+    queryFn: (context) => readLog({ queryKey, readPage, sizes, isSearch }, context, areAuthorsDue),
     select: olderMatches.addTo,
     refetchInterval: (query) =>
       query.state.data?.uncheckedCount === undefined ? pollWhileUnfinished(query) : AUTHORS_EVERY_MS,

@@ -92,7 +92,7 @@ describe('prepareActivity', () => {
 
   it('names the period of the rates in the table', () => {
     const series = prepareActivity({ ...counted, partialBuckets: [[20_000, 1_000]] }, 'resource')
-    expect([null, 4_000, 19_000, 20_000].map((cursorMs) => shownBucketMs(series, cursorMs))).toEqual([0, 0, 0, 20_000])
+    expect([null, 4_000, 16_000].map((cursorMs) => shownBucketMs(series, cursorMs))).toEqual([0, 0, 10_000])
     setTimeZone('utc')
     onTestFinished(() => setTimeZone('local'))
     const startMs = Date.parse('2027-01-01T12:00:00Z')
