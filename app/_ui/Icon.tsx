@@ -14,6 +14,7 @@ const shapes = {
   ),
   revisions: <path d="M2.5 13.5V9M5.25 13.5v-8M8 13.5V7M10.75 13.5v-11M13.5 13.5v-4" />,
   workloads: <path d="M8 1.75 13.5 4.8v6.4L8 14.25 2.5 11.2V4.8zM2.5 4.8 8 7.9l5.5-3.1M8 7.9v6.35" />,
+  releases: <path d="M2.5 2.5h5.25l6 6-5.25 5.25-6-6zM5.5 5.5h.01" />,
   history: <path d="M2.6 9A5.5 5.5 0 1 0 4 4.1L2.5 5.5M2.5 2.5v3h3M8 5.25V8l2 1.5" />,
   keys: (
     <>

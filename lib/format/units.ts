@@ -1,5 +1,6 @@
 import { dayMs, hourMs, minuteMs } from '../core/time/lengths'
 import { localOccurrences, localOffsetMs } from '../core/time/localOccurrences'
+import type { TimeSpan } from '../core/time/timeSpan'
 
 /**
  * Formats numbers, sizes, durations and times for display. Numbers, sizes and times have an `exact…` formatter for
@@ -203,7 +204,20 @@ export function formatTimestamp(ms: number, nowMs: number): string {
 
 /** Like `formatTimestamp`, but omits the seconds if they are zero. */
 export function formatTimestampShort(ms: number, nowMs: number): string {
-  return withDay(ms % minuteMs < SECOND_MS ? formatClockShort(ms) : formatClock(ms), ms, nowMs)
+  return withDay(shortestClock(ms), ms, nowMs)
+}
+
+const shortestClock = (ms: number) => (ms % minuteMs < SECOND_MS ? formatClockShort(ms) : formatClock(ms))
+
+/** 14:00 to 15:30, or 6 Jan 14:00 to 9 Jan 14:00. If one end needs its day or its year, both have it. */
+export function formatRange({ fromMs, toMs }: TimeSpan, nowMs: number): string {
+  const yearOf = (ms: number) => wallClock(ms).getUTCFullYear()
+  const ends = [fromMs, toMs]
+  const hasDay = ends.some((ms) => dayOf(ms) !== dayOf(nowMs))
+  const hasYear = ends.some((ms) => yearOf(ms) !== yearOf(nowMs))
+  return ends
+    .map((ms) => [hasDay && formatDay(ms), hasYear && yearOf(ms), shortestClock(ms)].filter(Boolean).join(' '))
+    .join(' to ')
 }
 
 function withDay(clock: string, ms: number, nowMs: number): string {

@@ -1,7 +1,7 @@
 // @module-tag browser
 // @module-tag gate
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
@@ -92,6 +92,32 @@ it.each(Object.entries(budgets))('keeps the first view of %s within its budget',
     expect.soft(count, `${unit}, with a tenth to spare`).toBeLessThanOrEqual(1.1 * budget[unit])
     expect.soft(count, `${unit}. Lower the budget`).toBeGreaterThanOrEqual(0.8 * budget[unit])
   }
+})
+
+it.each([
+  ['history', /\/aged\/changes\?.*limit=100/],
+  ['search', /\/aged\/changes\?.*q=image/],
+  ['overview', /\/aged\/activity\?/],
+])('starts the queries of %s on a first visit before any component has loaded', async (name, query) => {
+  const { rootMainFiles } = JSON.parse(
+    readFileSync(join(import.meta.dirname, '../../.next/build-manifest.json'), 'utf8'),
+  )
+  await using visitor = await browser.newPage()
+  const isOfComponents = ({ pathname }: URL) =>
+    pathname.endsWith('.js') && !rootMainFiles.some((file: string) => pathname.endsWith(file))
+  await visitor.route(isOfComponents, () => {})
+  const [response] = await Promise.all([
+    visitor.waitForResponse(query),
+    visitor.goto(urlOf(screens[name].path), { waitUntil: 'commit' }),
+  ])
+  expect([response.status(), await visitor.locator('main').count()]).toEqual([200, 0])
+})
+
+it('names the cluster on a phone, and starts the changes in the upper half', async () => {
+  await using phone = await browser.newPage({ viewport: { width: 390, height: 844 } })
+  await phone.goto(urlOf('history'))
+  expect((await phone.locator(screens.history.drawn).boundingBox()).y).toBeLessThan(844 / 2)
+  await phone.getByRole('heading', { name: `${agedName} History`, level: 1 }).waitFor()
 })
 
 it("loads a screen's data while the pointer is on its link, and not again after the click", async () => {

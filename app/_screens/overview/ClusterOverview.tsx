@@ -44,18 +44,24 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
         <KeyFigures cluster={cluster} facts={facts} />
         <ProblemsPanel cluster={name} hasKubernetes={hasKubernetes && !isArchive} isArchive={isArchive} />
       </div>
-      <OverviewCharts
-        cluster={name}
-        hasWorkloads={hasKubernetes && (counted?.healthCounts.total !== 0 || counted.derivedThrough === '0')}
-        hasStorage={isManaged && cluster.dbSizeBytes !== null}
-        hasMembers={isManaged ? hasMemberData(cluster) : !isArchive || cluster.quorum.voters > 0}
-      />
-      <PrometheusNote cluster={name} />
-      {isManaged && <MissingMetricsNote cluster={cluster} />}
-      <Deferred>
-        <RecentChangesPanel cluster={cluster} noise={facts.written?.noise ?? null} />
-        {isManaged && <AuditLogNote cluster={name} />}
-      </Deferred>
+      <div className="overview-past">
+        <div className="stack">
+          <OverviewCharts
+            cluster={name}
+            hasWorkloads={hasKubernetes && (counted?.healthCounts.total !== 0 || counted.derivedThrough === '0')}
+            hasStorage={isManaged && cluster.dbSizeBytes !== null}
+            hasMembers={isManaged ? hasMemberData(cluster) : !isArchive || cluster.quorum.voters > 0}
+          />
+          <PrometheusNote cluster={name} />
+          {isManaged && <MissingMetricsNote cluster={cluster} />}
+        </div>
+        <Deferred>
+          <div className="stack">
+            <RecentChangesPanel cluster={cluster} noise={facts.written?.noise ?? null} />
+            {isManaged && <AuditLogNote cluster={name} />}
+          </div>
+        </Deferred>
+      </div>
     </>
   )
 }

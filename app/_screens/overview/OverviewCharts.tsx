@@ -1,7 +1,9 @@
 'use client'
 
 import { memo, useMemo } from 'react'
+import { useChartScope } from '@/app/_charts/ChartScope'
 import { MarkLegend } from '@/app/_charts/MarkLegend'
+import { termOfMark } from '@/app/_charts/prepareMarks'
 import { Tracks, TracksAxis } from '@/app/_charts/Tracks'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
@@ -37,14 +39,14 @@ export const OverviewCharts = memo(function OverviewCharts({
   const hasKubernetes = useHasKubernetes(cluster)
   const { span } = useRange()
   const { open } = useOpen(cluster)
-  const hasTimeline = mayReadMembers && hasMembers
+  // An archive has no present members, but it can have recorded their leader changes.
+  const hasLeaderChanges = useChartScope().marks.some((mark) => termOfMark(mark) !== null)
+  const hasTimeline = mayReadMembers && (hasMembers || hasLeaderChanges)
   const applications = <ApplicationLeaders cluster={cluster} isManaged={isManaged} />
   return (
     <section className="panel overview-charts" aria-label="Charts">
       <Tracks hasAxis={false}>
-        {mayReadMembers && (
-          <RevisionsChart cluster={cluster} otherTracks={Number(hasTimeline || isManaged) + Number(hasWorkloads)} />
-        )}
+        {mayReadMembers && <RevisionsChart cluster={cluster} />}
         <EditMarks cluster={cluster} />
         <TracksAxis />
         {hasTimeline ? <LeadersChart cluster={cluster} /> : applications}
@@ -57,7 +59,7 @@ export const OverviewCharts = memo(function OverviewCharts({
         )}
         {hasTimeline && applications}
         {mayReadMembers && hasStorage && <StorageLatency cluster={cluster} />}
-        {mayReadMembers && !hasMembers && !isManaged && (
+        {mayReadMembers && !hasTimeline && !isManaged && (
           <div className="overview-track">
             <TrackHead title="Leader changes" summary="Unknown. They need a live connection to etcd." />
           </div>

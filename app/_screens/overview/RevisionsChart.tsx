@@ -1,12 +1,11 @@
 'use client'
 
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useSyncExternalStore } from 'react'
+import { useMemo } from 'react'
 import { wholeBuckets } from '@/app/_charts/buckets'
 import { Chart } from '@/app/_charts/Chart'
 import type { ChartSeries } from '@/app/_charts/prepareSeries'
 import { formatSpan } from '@/app/_client/format'
-import { useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { queryState } from '@/app/_ui/States'
@@ -18,31 +17,11 @@ import { withShares } from './prepareSummaries'
 import { TrackHead } from './TrackHead'
 import { useOpen } from './useOpen'
 
-const LAPTOP_PX = 720
-/** The height of the plot in the window of a laptop, by the number of tracks below it. */
-const plotPx = [360, 290, 176]
-const DEMO_BANNER_PX = 36
-const PHONE_PLOT_PX = 140
-
-function onResize(listener: () => void) {
-  window.addEventListener('resize', listener)
-  return () => window.removeEventListener('resize', listener)
-}
-
-/** The plot takes a part of a taller window. A phone keeps the least height, because its window changes as it scrolls. */
-function usePlotHeight(otherTracks: number, isDemo: boolean): number {
-  const windowPx = useSyncExternalStore(
-    onResize,
-    () => (window.innerWidth < 640 ? 0 : window.innerHeight),
-    () => LAPTOP_PX,
-  )
-  if (windowPx === 0) return PHONE_PLOT_PX
-  const extraPx = Math.min(160, Math.max(0, Math.round((windowPx - LAPTOP_PX) * 0.4)))
-  return (plotPx[otherTracks] ?? 0) + extraPx - (isDemo ? DEMO_BANNER_PX : 0)
-}
+/** The plot is as high as its legend. It leaves the rest of the window to what users ask about first. */
+const PLOT_PX = 130
 
 /** Draws etcd's own rate of revisions as a line, over the recorded changes by resource. */
-export function RevisionsChart({ cluster, otherTracks }: { cluster: string; otherTracks: number }) {
+export function RevisionsChart({ cluster }: { cluster: string }) {
   const range = useRange()
   const { open, around } = useOpen(cluster)
   const queries = overviewQueries(cluster, range)
@@ -62,7 +41,6 @@ export function RevisionsChart({ cluster, otherTracks }: { cluster: string; othe
   }, [hasRate, measured.data, stack])
   const title = `${hasRate ? 'Revisions' : 'Changes'} per second`
   const group = useHasKubernetes(cluster) ? 'resource' : 'prefix'
-  const heightPx = usePlotHeight(otherTracks, useSteadyCluster(cluster)?.demo === true)
   const failure = counted.isError && 'The recorded changes could not be loaded'
   return (
     <div className="overview-track">
@@ -78,7 +56,7 @@ export function RevisionsChart({ cluster, otherTracks }: { cluster: string; othe
         stepMs={counted.data?.stepMs}
         unit="1/s"
         series={series}
-        heightPx={heightPx}
+        heightPx={PLOT_PX}
         track={{ title: '', isAxisRight: true }}
         onPick={(ms) => open('history', wholeBuckets(around(ms), counted.data?.stepMs), { noise: '1' })}
         state={

@@ -37,7 +37,7 @@ export function Header({ title, cluster, section, onFind, hasRange }: HeaderProp
   return (
     <header className="header">
       <NarrowMenu cluster={cluster} section={section} />
-      <h1>{title}</h1>
+      <h1 data-cluster={cluster ?? 'All clusters'}>{title}</h1>
       {namespaces !== undefined && (
         <small className="header-scope" title={`You can see only these namespaces: ${namespaces}`}>
           Namespaces: {namespaces}

@@ -2,7 +2,7 @@
 
 import { Popover } from 'radix-ui'
 import { type FormEvent, useMemo, useState } from 'react'
-import { formatTimestampShort, isRepeatedTime, zoneOffsetMs } from '@/app/_client/format'
+import { formatRange, isRepeatedTime, zoneOffsetMs } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { timeFieldOf } from '@/app/_client/timeField'
 import {
@@ -29,8 +29,7 @@ export function rangeLabel(state: RangeState, nowMs: number): string {
   if (period !== undefined && state.zoom === null) return period
   const span = state.zoom ?? (state.range.kind === 'absolute' ? state.range : null)
   if (span === null) return state.range.kind === 'relative' ? durationLabel(state.range.duration) : ''
-  const short = (ms: number) => formatTimestampShort(ms, nowMs)
-  return `${short(span.fromMs)} to ${short(span.toMs)}`
+  return formatRange(span, nowMs)
 }
 
 const recentRanges = offeredDurations.map(

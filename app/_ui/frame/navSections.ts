@@ -35,6 +35,7 @@ const sections: readonly NavSection[] = [
   { id: 'metrics', title: 'Metrics', icon: 'metrics', endpoint: 'series' },
   { id: 'revisions', title: 'Revisions', icon: 'revisions', endpoint: 'activity' },
   { id: 'workloads', title: 'Workloads', icon: 'workloads', endpoint: 'workloads' },
+  { id: 'workloads/releases', title: 'Helm releases', icon: 'releases', endpoint: 'releases' },
   { id: 'history', title: 'History', icon: 'history', allClustersPath: allHistoryHref({}), endpoint: 'changes' },
   { id: 'keys', title: 'Keys', icon: 'keys', endpoint: 'keys' },
   { id: 'alerts', title: 'Alerts', icon: 'alerts', endpoint: 'alerts' },
@@ -50,7 +51,7 @@ export const navSections: readonly NavSection[] = sections.map((one) => ({
 
 /** False for screens that do not depend on the time range. */
 export const hasRange = (path: ScreenPath): boolean =>
-  !/^(settings|record|history\/operations|alerts(?!\/(firing|history)))/.test(path)
+  !/^(settings|record|history\/operations|workloads\/releases|alerts(?!\/(firing|history)))/.test(path)
 
 /** Returns the sections that a user may see. All are returned while the user is unknown. */
 export function visibleSections(
@@ -60,6 +61,7 @@ export function visibleSections(
 ): readonly NavSection[] {
   return navSections
     .filter(({ endpoint }) => user == null || endpointDenialReason(routes[endpoint], user) === null)
+    .filter(({ id }) => hasKubernetes || !needsKubernetes(id))
     .map((section) => adaptTitle(section, hasKubernetes, isManaged))
 }
 
@@ -88,6 +90,7 @@ export function sectionOfScreen(found: FoundScreen | null): NavSection | null {
   if (found === null) return null
   const [id] = found.path.replace(/^all\//, '').split('/')
   return (
+    navSections.find((section) => section.id === found.path) ??
     navSections.find((section) => section.id === (id || 'overview') || section.tabs?.some(([path]) => path === id)) ??
     null
   )

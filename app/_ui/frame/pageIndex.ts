@@ -71,6 +71,7 @@ export function findPages(options: {
     .filter(({ screen }) => !isManaged || screen !== 'metrics')
     .filter(({ endpoint }) => who == null || endpointDenialReason(routes[endpoint], who) === null)
     .filter((part) => cluster !== null && words.length > 0 && matches(`${part.title} ${part.keywords}`))
+    .filter((part) => !sections.some(({ title }) => title === part.title))
     .map(({ title, icon, screen, params }) => ({
       title,
       note: cluster ?? '',

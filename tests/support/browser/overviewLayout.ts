@@ -25,8 +25,14 @@ export async function expectChartsInWindow(page: Page, least: { problems: number
     expect(y + height + spacePx).toBeLessThanOrEqual(laptop.height)
     expect(width / panel.width).toBeGreaterThanOrEqual(0.75)
   }
-  // Without workloads, the revisions get their space.
-  expect((await revisions.boundingBox()).height).toBeGreaterThanOrEqual(least.workloadLanes > 0 ? 130 : 220)
+  expect((await revisions.boundingBox()).height).toBeGreaterThanOrEqual(130)
+  // Without workloads, the recent changes get their space.
+  if (least.workloadLanes === 0)
+    expect((await page.locator('.lately-panel').boundingBox()).y).toBeLessThan(laptop.height - 100)
+  const isCut = (caption: Element) =>
+    caption.scrollWidth > caption.clientWidth || caption.scrollHeight > caption.clientHeight + 2
+  for (const caption of await page.locator('.key-figure > small').all())
+    expect(await caption.evaluate(isCut)).toBe(false)
   expect((await page.getByRole('region', { name: 'Key figures' }).boundingBox()).height).toBeLessThan(56)
   expect(await page.locator('.key-figure > b').allInnerTexts()).not.toContain('None')
   const lines = await problems.evaluateAll((rows) =>

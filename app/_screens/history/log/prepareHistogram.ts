@@ -30,7 +30,7 @@ export interface ChangeHistogram {
   readonly series: readonly ChartSeries[]
   /** False if only the newest changes, back to `fromMs`, were counted. */
   readonly complete: boolean
-  /** True if it counts writes, and not the rows of the list. Those also have the keys that a resync found. */
+  /** True if it can differ from the list, which has exactly the range, and also the keys that a resync found. */
   readonly isRounded?: boolean
   /** True if the range ends among changes that were not observed. All of them are counted. */
   readonly isUpperBound?: boolean
@@ -102,7 +102,9 @@ export function histogramOfActivity(
   activity: ResponseOf<'activity'>,
   shown: readonly string[] | null,
   fromMs: number,
+  spanMs: number,
 ): ChangeHistogram {
+  const { counted } = activity
   const counts = noCounts()
   const points = new Map<ChangeCategory, readonly (readonly [number, number | null])[]>()
   for (const one of activity.series) {
@@ -117,7 +119,7 @@ export function histogramOfActivity(
     counts,
     series: seriesOf(counts, (category) => points.get(category) ?? []),
     complete: true,
-    isRounded: true,
+    isRounded: !counted || activity.caveats.length > 0 || Date.parse(counted.to) - Date.parse(counted.from) > spanMs,
     fromMs,
   }
 }

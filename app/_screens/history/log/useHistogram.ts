@@ -45,7 +45,7 @@ export function useHistogram(
   const totals = useMemo(
     () =>
       isClusterWide(filters) && countsRange(activity.data, spanMs)
-        ? histogramOfActivity(activity.data, shownSignificances(filters), fromMs)
+        ? histogramOfActivity(activity.data, shownSignificances(filters), fromMs, spanMs)
         : null,
     [activity.data, filters, fromMs, spanMs],
   )

@@ -33,7 +33,7 @@ const columns: readonly Column<Row>[] = [
     id: 'release',
     head: 'Release',
     narrow: 'title',
-    width: 'minmax(160px, 2fr)',
+    width: 'minmax(160px, 3fr)',
     cell: (one) => <b>{namespacedName(one)}</b>,
     text: namespacedName,
     sort: namespacedName,
@@ -41,7 +41,7 @@ const columns: readonly Column<Row>[] = [
   {
     id: 'version',
     head: 'Helm revision',
-    width: '120px',
+    width: '110px',
     cell: (one) => one.version,
     text: (one) => String(one.version),
     sort: (one) => one.version,
@@ -58,7 +58,7 @@ const columns: readonly Column<Row>[] = [
   {
     id: 'status',
     head: 'Status now',
-    width: 'minmax(140px, 1fr)',
+    width: 'minmax(110px, 1fr)',
     cell: statusOf,
     text: statusOf,
     sort: statusOf,
@@ -86,7 +86,7 @@ export function ReleasesScreen({ cluster }: { cluster: string }) {
   return (
     <div className="stack">
       <Panel
-        title="Helm releases"
+        title="Installs, upgrades and rollbacks"
         note={query.data?.truncated ? 'only the newest revisions' : undefined}
         actions={
           <SearchField

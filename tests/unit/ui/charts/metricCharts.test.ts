@@ -3,7 +3,7 @@ import { prepareLines } from '@/app/_charts/prepareLines'
 import { readingOf } from '@/app/_charts/prepareSeries'
 import { tickLabel } from '@/app/_charts/printedUnit'
 import { timeScale } from '@/app/_charts/xScale'
-import { dateTimeField, formatTimestamp, readDateTimeField, setTimeZone } from '@/app/_client/format'
+import { dateTimeField, formatRange, formatTimestamp, readDateTimeField, setTimeZone } from '@/app/_client/format'
 import { defaultRange, durationMs, zoomedOut } from '@/app/_client/urlState'
 import { newRuleFrom } from '@/app/_screens/alerts/rules/draft'
 import { medianPoints } from '@/app/_screens/members/prepareMemberSeries'
@@ -177,6 +177,18 @@ describe('time ranges and zones', () => {
     expect(out({ fromMs: 3_000_000, toMs: 3_600_000 })).toEqual({ zoom: { fromMs: 2_400_000, toMs: 3_600_000 } })
     expect(out({ fromMs: 0, toMs: 2_000_000 })).toEqual({ zoom: null })
     expect(out(null)).toEqual({ range: { kind: 'relative', duration: '6h' } })
+  })
+
+  it.each([
+    ['2027-01-09T12:00:00Z', '2027-01-09T13:38:16Z', '12:00 to 13:38:16'],
+    ['2027-01-06T13:38:16Z', '2027-01-09T13:38:16Z', '6 Jan 13:38:16 to 9 Jan 13:38:16'],
+    ['2020-03-01T00:00:00Z', '2020-03-02T00:00:00Z', '1 Mar 2020 00:00 to 2 Mar 2020 00:00'],
+    ['2026-12-31T00:00:00Z', '2027-01-09T00:00:00Z', '31 Dec 2026 00:00 to 9 Jan 2027 00:00'],
+  ])('names the range from %s to %s', (from, to, label) => {
+    setTimeZone('utc')
+    expect(formatRange({ fromMs: Date.parse(from), toMs: Date.parse(to) }, Date.parse('2027-01-09T14:00:00Z'))).toBe(
+      label,
+    )
   })
 
   it('formats and parses times in the selected zone', () => {

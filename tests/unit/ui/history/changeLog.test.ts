@@ -237,6 +237,14 @@ describe('change histogram', () => {
     }
     expect(histogramOfActivity(activity, ['spec', 'metadata'], 0).total).toBe(6)
     expect(formatTotal(histogramOfActivity(activity, null, 0))).toBe('About 537 changes')
+    const counted = { from: new Date(0).toISOString(), to: new Date(60_000).toISOString() }
+    const totalOf = (caveats, spanMs) =>
+      formatTotal(histogramOfActivity({ ...activity, counted, caveats }, null, 0, spanMs))
+    expect([totalOf([], 60_000), totalOf([], 59_000), totalOf([{ kind: 'gap' }], 60_000)]).toEqual([
+      '537 changes',
+      'About 537 changes',
+      'About 537 changes',
+    ])
     expect(countHiddenNoise(activity, 60_000)).toBe(531)
     expect(countHiddenNoise(undefined)).toBeNull()
   })

@@ -21,9 +21,12 @@ describe('grant form', () => {
 
 describe('navigation', () => {
   it.each<[Partial<Grant>, string]>([
-    [{}, 'overview incidents members metrics revisions workloads history keys alerts settings'],
-    [{ clusters: ['prod'] }, 'overview incidents members metrics revisions workloads history keys alerts settings'],
-    [{ namespaces: ['shop'] }, 'overview incidents workloads history keys alerts'],
+    [{}, 'overview incidents members metrics revisions workloads workloads/releases history keys alerts settings'],
+    [
+      { clusters: ['prod'] },
+      'overview incidents members metrics revisions workloads workloads/releases history keys alerts settings',
+    ],
+    [{ namespaces: ['shop'] }, 'overview incidents workloads workloads/releases history keys alerts'],
   ])('shows only the sections that the grant %j permits', (limits, ids) => {
     const grant: Grant = { role: 'viewer', clusters: null, namespaces: null, ...limits }
     expect(
