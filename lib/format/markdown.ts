@@ -29,10 +29,20 @@ const isPlain = (word: string) =>
 
 /** Chats ignore backslash escapes, but all of them leave code alone. */
 function asCode(word: string): string {
-  const longest = Math.max(0, ...(word.match(/`+/g) ?? []).map(({ length }) => length))
+  const longest = longestBackticks(word)
   const fence = '`'.repeat(longest + 1)
   const space = longest > 0 ? ' ' : ''
   return `${fence}${space}${word}${space}${fence}`
+}
+
+const longestBackticks = (text: string) => Math.max(0, ...(text.match(/`+/g) ?? []).map(({ length }) => length))
+
+/** Ends a list item with a text. Several lines become a code block, in which none of them can begin other markup. */
+export function withLineBreaks(text: string): Markdown {
+  const lines = escapeBidi(text.trim()).split(/\r\n?|\n/)
+  if (lines.length === 1) return md` ${text}`
+  const fence = '`'.repeat(Math.max(3, longestBackticks(text) + 1))
+  return new Markdown([fence, ...lines, fence].map((line) => `\n  ${line.replace(/\p{Cc}/gu, ' ')}`).join(''))
 }
 
 /** `label` must be our own words. */

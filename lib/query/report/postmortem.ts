@@ -18,7 +18,7 @@ import { faultIdsOf, faultTimeline } from '../../format/incidentFaults'
 import { classificationText, leaderChangeWhen } from '../../format/leaderChangeText'
 import { leaderMoveText } from '../../format/leaderMove'
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
-import { link, type Markdown, md } from '../../format/markdown'
+import { link, type Markdown, md, withLineBreaks } from '../../format/markdown'
 import { fixHeading, problemCauseText } from '../../format/problem'
 import { formatDuration, formatUtc } from '../../format/units'
 import type { Scope } from '../../history/common/scope'
@@ -53,7 +53,9 @@ export async function postmortem(
     const skipped = at === maxMoments / 2 && omitted.length > 0 && md`- And ${String(omitted.length)} more\n`
     return md`${skipped}- ${formatUtc(atMs).replace(day, '').replace(' UTC', '')} ${text}\n`
   })
-  const noteLines = notes.map((note) => md`- ${formatUtc(Date.parse(note.at))}, ${noteHeading(note)}. ${note.text}\n`)
+  const noteLines = notes.map(
+    (note) => md`- ${formatUtc(Date.parse(note.at))}, ${noteHeading(note)}.${withLineBreaks(note.text)}\n`,
+  )
   return md`## Incident in ${cluster.name}${problem ? md`: ${title}` : md` on ${day}`}
 
 Began ${formatUtc(Date.parse(from))}, ${incident.to !== null && md`lasted `}${incidentDuration(incident, scope.nowMs)}. Severity: ${severity}. ${link('Open in etcdscope', externalHref(scope.externalUrl ?? '', incidentHref(cluster.name, id)))}

@@ -1,7 +1,7 @@
 import markdownIt from 'markdown-it'
 import { expect, it } from 'vitest'
 import { createRandom } from '@/lib/demo/random'
-import { link, md } from '@/lib/format/markdown'
+import { link, md, withLineBreaks } from '@/lib/format/markdown'
 
 const parser = markdownIt({ html: true, linkify: true })
 const pieces = [
@@ -34,4 +34,22 @@ it('keeps a link whole', () => {
   expect(parser.renderInline(link('Open', 'https://a.example/c/a) b').text)).toBe(
     '<a href="https://a.example/c/a%29%20b">Open</a>',
   )
+})
+
+it('keeps the lines of a note as text within its list item', () => {
+  const random = createRandom(174)
+  for (let round = 0; round < 2_000; round++) {
+    const middle = Array.from({ length: random.integer(0, 8) }, () => random.pick(pieces)).join('')
+    const text = `first\n${middle}\nlast`
+    const blocks = parser.parse(md`- A note.${withLineBreaks(text)}\n- The next\n`.text, {})
+    expect(
+      blocks.filter(({ content }) => content !== '').map(({ type, level, content }) => [type, level, content]),
+      text,
+    ).toEqual([
+      ['inline', 3, 'A note.'],
+      ['fence', 2, `${text.replaceAll('\t', ' ')}\n`],
+      ['inline', 3, 'The next'],
+    ])
+  }
+  expect(md`- A note.${withLineBreaks('One line\n')}`.text).toBe('- A note. One line')
 })
