@@ -77,8 +77,8 @@ export function incidentDuration(
 ): string {
   const { from, to } = incident
   const ms = Math.max(0, (to === null ? nowMs : Date.parse(to)) - Date.parse(from))
-  // The times of a Kubernetes incident come from its changes, so its seconds are known too.
-  const length = incident.problem && to !== null && ms >= minuteMs ? formatDuration(ms) : formatSpan(ms)
+  // As for its faults, which are shown beside it.
+  const length = to !== null && ms >= minuteMs ? formatDuration(ms) : formatSpan(ms)
   const known = incident.problem?.isStartUnseen ? `at least ${length}` : length
   if (to === null) return `open for ${known}`
   return hasUnseenEnd(incident) ? `at least ${length} (end not seen)` : known

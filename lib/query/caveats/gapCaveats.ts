@@ -20,7 +20,11 @@ const maxCheckedGaps = 10
 /** The first lists of all resources are this close together. */
 const firstListsMs = 60_000
 
-export const between = ({ fromMs, toMs }: TimeSpan) => `between ${formatUtc(fromMs)} and ${formatUtc(toMs)}`
+export function between({ fromMs, toMs }: TimeSpan): string {
+  const from = formatUtc(fromMs)
+  const to = formatUtc(toMs)
+  return from === to ? `at ${from}` : `between ${from} and ${to}`
+}
 
 export function intervalCaveats(
   kind: Caveat['kind'],
