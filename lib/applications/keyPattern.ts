@@ -1,3 +1,5 @@
+import { escapeRegExp } from '../core/text/escapeRegExp'
+
 export interface PatternMatch {
   /** The part of the key before the match. For a pattern with a leading slash, such as `/app/{id}`, it is `/app/`. */
   readonly root: string
@@ -8,8 +10,6 @@ export interface PatternMatch {
 export type KeyPattern = (key: string, leaseId: bigint | null) => PatternMatch | null
 
 const leaseRadix: Readonly<Record<string, number>> = { '{lease}': 16, '{leaseDecimal}': 10 }
-
-export const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 
 /** The longest text that every matching key contains. It can be empty. */
 export const literalOf = (pattern: string): string =>

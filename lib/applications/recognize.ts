@@ -1,9 +1,10 @@
+import { escapeRegExp } from '../core/text/escapeRegExp'
 import { bufferOf } from '../kubernetes/decode/decodeObject'
 import { plainText } from '../kubernetes/decode/plainText'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
 import { mayBeCredential } from '../kubernetes/redact/credentials'
 import { isPlaceholder } from '../kubernetes/redact/placeholder'
-import { compilePattern, escapeRegExp, type KeyPattern, literalOf, type PatternMatch } from './keyPattern'
+import { compilePattern, type KeyPattern, literalOf, type PatternMatch } from './keyPattern'
 import { fieldOf, type KeyRule, type Profile } from './profile'
 
 export interface Recognized extends PatternMatch {

@@ -1,6 +1,6 @@
+import { compileMatchers, type LabelMatch } from '../../contract/alerts/labelMatch'
 import { badRequest } from '../../core/errors'
 import type { Expression, RangeCall } from '../../promql/expression'
-import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
 import { metricEquivalents } from '../rules/metricEquivalents'
 import { call } from './calls'
 import { latestPollMs } from './currentMembers'

@@ -1,8 +1,8 @@
 import type { LabelMatcher } from '../../contract'
+import { compileMatchers, type LabelMatch } from '../../contract/alerts/labelMatch'
 import { memberName, peerLabelOf } from '../../core/cluster/memberName'
 import { etcdLabels, scrapedMetrics } from '../../promql/exposedMetrics'
 import type { NamedMember } from '../rules/instances'
-import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
 import type { Labels } from './measured'
 
 /**

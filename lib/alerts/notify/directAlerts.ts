@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { Severity } from '../../contract'
+import { compileMatchers } from '../../contract/alerts/labelMatch'
 import type { Log } from '../../core/log'
-import { compileMatchers } from '../rules/labelMatch'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import type { Deliver } from './deliver'
 import type { Notification } from './notification'

@@ -1,7 +1,7 @@
 import type { Severity } from '../../contract'
+import { compileMatchers } from '../../contract/alerts/labelMatch'
 import { severityRank } from '../../format/severity'
 import type { NotifyGroupRow } from '../../store'
-import { compileMatchers } from '../rules/labelMatch'
 import { type DecryptedChannel, isChat } from './channels/decryptedChannel'
 import { type GroupDocument, type GroupRules, groupDocument } from './groupDocument'
 import { resendMs } from './senders/alertmanager'

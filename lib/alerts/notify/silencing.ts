@@ -1,6 +1,6 @@
+import { compileMatchers } from '../../contract/alerts/labelMatch'
 import { dayMs } from '../../core/time/lengths'
 import type { SilenceRow } from '../../store'
-import { compileMatchers } from '../rules/labelMatch'
 import { firstTime, isScheduled } from './weeklySchedule'
 
 /** Finds the silence that matches an alert's labels, including alertname, severity and cluster. */

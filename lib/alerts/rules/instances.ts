@@ -1,6 +1,6 @@
 import type { AlertExpression, LabelMatcher } from '../../contract'
+import { compileMatchers } from '../../contract/alerts/labelMatch'
 import { peerLabelOf } from '../../core/cluster/memberName'
-import { compileMatchers } from './labelMatch'
 
 /**
  * etcdscope identifies members and peers by name. Prometheus identifies a peer by its ID, and a member by its scrape

@@ -1,5 +1,5 @@
-import { escapeRegExp } from '../../applications/keyPattern'
 import { changedLines } from '../../core/text/changedLines'
+import { escapeRegExp } from '../../core/text/escapeRegExp'
 import { foldCase } from '../../core/text/foldCase'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import type { SearchTerm } from '../../store'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { compileMatchers } from '@/lib/alerts/rules/labelMatch'
 import type { LabelMatcher } from '@/lib/contract'
 import { labelMatcher } from '@/lib/contract'
+import { compileMatchers } from '@/lib/contract/alerts/labelMatch'
 
 const labels = { alertname: 'etcdNoLeader', severity: 'critical', member: 'etcd-1' }
 const matcher = (name: string, op: LabelMatcher['op'], value: string): LabelMatcher => ({ name, op, value })

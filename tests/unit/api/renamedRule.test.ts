@@ -1,7 +1,7 @@
 // @module-tag slow
 
 import { expect, it, onTestFinished } from 'vitest'
-import { compileMatchers } from '@/lib/alerts/rules/labelMatch'
+import { compileMatchers } from '@/lib/contract/alerts/labelMatch'
 import { changeAlertRule } from '@/lib/api/alerts/alertRules'
 import { alertRuleInput, channelInput } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'

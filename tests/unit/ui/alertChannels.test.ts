@@ -26,7 +26,7 @@ import {
   silenceScopes,
 } from '@/app/_screens/alerts/silences/silenceDraft'
 import { errorForField } from '@/app/_ui/FormParts'
-import { compileMatchers } from '@/lib/alerts/rules/labelMatch'
+import { compileMatchers } from '@/lib/contract/alerts/labelMatch'
 import { type Channel, channelInput, type Silence, silenceInput } from '@/lib/contract'
 
 const nowMs = Date.parse('2026-11-28T12:00:00.000Z')

@@ -1,5 +1,5 @@
-import type { LabelMatcher } from '../../contract'
 import { compileLinearRegex, type LinearRegex } from '../../core/parse/linearRegex'
+import type { LabelMatcher } from './alertExpression'
 
 /**
  * Matches labels as Prometheus does: a missing label is empty, and a regular expression must match the whole value.
