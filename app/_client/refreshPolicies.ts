@@ -89,6 +89,7 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   explain: { everyMs: 5000 },
   // The audit event that names the author can arrive 30 seconds after the change.
   author: { everyMs: 10_000 },
+  filterValues: { everyMs: 30_000, isSum: true },
   authors: { everyMs: 30_000, isSum: true },
   gitops: { everyMs: 15_000 },
   drift: { everyMs: 5000 },

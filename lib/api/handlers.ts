@@ -81,6 +81,7 @@ export const handlers = {
   podConfig: async () => withCaveats((await import('../query/values/podConfig')).podConfig),
   author: async () => (await import('../query/audit/author')).author,
   changeFeed: async () => withCaveats((await import('../query/changes/feed/changeFeed')).changeFeed),
+  filterValues: async () => withCaveats((await import('../query/changes/filterValues')).filterValues),
   authors: async () => withCaveats((await import('../query/audit/authors')).authors),
   explain: async () => withCaveats((await import('../query/explain/explain')).explain),
   effects: async () => withCaveats((await import('../query/explain/effects')).effects),

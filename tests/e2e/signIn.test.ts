@@ -79,6 +79,19 @@ it('limits each user to their permissions, and lets an admin sign them out', asy
     await page.getByText(keys).first().waitFor()
     expect((await page.content()).includes('bank')).toBe(hasBank)
   }
+  await bob.setViewportSize({ width: 1280, height: 720 })
+  await bob.goto(`${product.address}/c/default/history`)
+  for (const [filter, offered] of [
+    ['namespace', /^shop\s+1$/],
+    ['resource', /^configmaps\s+1$/],
+  ] as const) {
+    await bob.getByRole('button', { name: 'Filter', exact: true }).click()
+    await bob.getByRole('option', { name: filter, exact: true }).click()
+    await expect.poll(async () => (await bob.getByRole('option').allInnerTexts()).join()).toMatch(offered)
+    await bob.keyboard.press('Escape')
+  }
+  const title = bob.getByRole('heading', { level: 1 })
+  expect(await title.evaluate(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)).toBe(0)
   const links = await bob.getByRole('navigation', { name: 'Main' }).getByRole('link').allInnerTexts()
   expect(links.join(' ')).not.toMatch(/Members|Settings/)
   await bob.goto(`${product.address}/c/default/alerts/rules`)

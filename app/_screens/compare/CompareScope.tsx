@@ -1,8 +1,7 @@
 'use client'
 
 import { formatCount } from '@/app/_client/format'
-import { useCluster } from '@/app/_client/queries'
-import { useApiItems } from '@/app/_client/useApi'
+import { useApi } from '@/app/_client/useApi'
 import { Chips, FilterChip } from '@/app/_ui/Chip'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import { SearchField } from '@/app/_ui/SearchField'
@@ -44,11 +43,11 @@ export function CompareScope({ cluster, namespace, app, onNamespace, onApp }: Co
 
 /** Lists the namespaces that were ever written to, including deleted ones. */
 export function Namespaces({ cluster, onChoose }: { cluster: string; onChoose: (namespace: string) => void }) {
-  const from = useCluster(cluster).data?.firstTime ?? undefined
-  const written = useApiItems('ledger', { cluster, by: 'namespace', limit: 200, from }, { isAuxiliary: true })
-  const values = (written.data ?? []).flatMap(({ label, changes }) =>
-    label === null || label === '' ? [] : [{ value: label, note: `${formatCount(changes)} changes` }],
-  )
+  const written = useApi('filterValues', { cluster, by: 'namespace' }, { isAuxiliary: true })
+  const values = (written.data?.items ?? []).map(({ value, changes }) => ({
+    value,
+    note: `${formatCount(changes)} changes`,
+  }))
   return (
     <FilterValues
       label="namespace"

@@ -104,6 +104,8 @@ import {
   diffQuery,
   diffResponse,
   exportChangesQuery,
+  filterValuesQuery,
+  filterValuesResponse,
   historyQuery,
   historyResponse,
   keysQuery,
@@ -660,6 +662,14 @@ export const endpoints = {
       clusterParams,
       changeFeedInput,
       changeFeedResponse,
+    ),
+  ),
+  filterValues: readsHistory(
+    clusterEndpoint(
+      routes.filterValues,
+      'Count the changes by resource, namespace or field manager',
+      filterValuesQuery,
+      filterValuesResponse,
     ),
   ),
   authors: readsHistory(

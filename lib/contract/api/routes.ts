@@ -92,6 +92,7 @@ export const routes = {
   podConfig: { path: '/api/v1/clusters/{cluster}/pod-config', ...viewer },
   author: { path: '/api/v1/clusters/{cluster}/author', ...viewer },
   changeFeed: { method: 'POST', path: '/api/v1/clusters/{cluster}/change-feed', ...viewer },
+  filterValues: { path: '/api/v1/clusters/{cluster}/filter-values', ...viewer },
   authors: { path: '/api/v1/clusters/{cluster}/authors', ...viewer },
   explain: { path: '/api/v1/clusters/{cluster}/explain', ...viewer },
   effects: { path: '/api/v1/clusters/{cluster}/effects', ...viewer },

@@ -422,6 +422,16 @@ export const verifyResponse = z.object({
 })
 export type VerifyResponse = z.infer<typeof verifyResponse>
 
+export const filterValuesQuery = changesQuery
+  .pick({ from: true, to: true })
+  .extend({ by: z.enum(['resource', 'namespace', 'manager']).default('resource') })
+
+export const filterValuesResponse = z.object({
+  items: z
+    .array(z.object({ value: z.string(), changes: z.number().int() }))
+    .describe('The most frequent value is first.'),
+})
+
 export const authorsQuery = changesQuery.omit({ order: true, limit: true, cursor: true })
 
 export const authorsResponse = z.object({

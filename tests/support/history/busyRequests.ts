@@ -94,6 +94,7 @@ export async function busyRequests(get, { withPairs = true } = {}) {
     '/changes': [...filtered, ...(withPairs ? pairs : [])],
     '/change-times': filtered.map((query) => ({ ...query, step: query.from === 'from' ? '3h' : '1m' })),
     '/authors': filtered,
+    '/filter-values': inRanges({ by: 'resource' }, { by: 'namespace' }),
     '/changes/export': [
       ...rare.filter((query) => !('significance' in query || 'q' in query)),
       { resource: 'secrets', op: 'delete' },

@@ -206,7 +206,7 @@ describe('what was missing for a while is still named later', () => {
   it('a gap, in every route that reads the changes of a range', async () => {
     const record = await withGap({})
     const names = ['changes', 'allChanges', 'changeTimes', 'authors', 'activity', 'ledger', 'fights', 'leaseHolders']
-    for (const name of [...names, 'applications', 'workloadLanes', 'workloadSummary']) {
+    for (const name of [...names, 'filterValues', 'applications', 'workloadLanes', 'workloadSummary']) {
       const cluster = name === 'allChanges' ? { cluster: undefined } : {}
       const ask = async (query) => kindsOf(await handled(record, name, { cluster: 'prod', ...cluster, ...query }))
       expect(await ask(range(2, 40)), name).toContain('gap')

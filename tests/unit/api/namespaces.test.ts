@@ -173,6 +173,29 @@ describe('a caller limited to one namespace', () => {
     expect((await countsFor(all, {})).countedChanges).toBeGreaterThan(own.countedChanges)
   })
 
+  it('is offered only the values and counts of its namespace', async () => {
+    caller = all
+    const own = []
+    for (let cursor = {}; cursor !== null;) {
+      const page = await (await callRoute('changes', { namespace: allowedNamespace, limit: '1000', ...cursor })).json()
+      own.push(...page.items.filter(({ namespace }) => namespace === allowedNamespace))
+      cursor = page.nextCursor && { cursor: page.nextCursor }
+    }
+    expect(own.length).toBeGreaterThan(0)
+    expect((await (await callRoute('filterValues', { by: 'namespace' })).json()).items.length).toBeGreaterThan(1)
+    caller = limited
+    for (const by of ['namespace', 'resource', 'manager']) {
+      const { items } = await (await callRoute('filterValues', { by })).json()
+      const listed = Map.groupBy(
+        own.filter((change) => change[by]),
+        (change) => change[by],
+      )
+      expect(new Map(items.map(({ value, changes }) => [value, changes])), by).toEqual(
+        new Map([...listed].map(([value, changes]) => [value, changes.length])),
+      )
+    }
+  })
+
   it('gets the times of changes only for its namespace', async () => {
     const timesFor = async (user: Caller, query: Record<string, string>) => {
       caller = user
@@ -215,6 +238,7 @@ describe('a caller limited to one namespace', () => {
       'workload',
       'podConfig',
       'authors',
+      'filterValues',
       'changeFeed',
       'changeTimes',
       'changeOperation',

@@ -3,7 +3,7 @@
 import { useState } from 'react'
 import { formatCount } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
-import { useApiItems } from '@/app/_client/useApi'
+import { useApi } from '@/app/_client/useApi'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import { typeLabel } from '@/lib/format/changeLabels'
@@ -33,7 +33,7 @@ const offeredFilters: readonly FilterName[] = [
 ]
 const kubernetesFilters: readonly FilterName[] = ['namespace', 'author', 'manager', 'user']
 const isList = (name: FilterName): name is ListFilter => listFilters.some((one) => one === name)
-/** The filters whose suggested values come from the top writers query, with a count over the whole time range. */
+/** The filters whose suggested values come with a count over the whole time range. */
 type CountedFilter = 'resource' | 'namespace' | 'manager'
 const isCounted = (name: ListFilter): name is CountedFilter =>
   name === 'resource' || name === 'namespace' || name === 'manager'
@@ -72,13 +72,14 @@ export function AddFilter({ cluster, actions }: { cluster: string | null; action
   )
 }
 
+const maxOffered = 500
+
 function CountedValues({ cluster, name, actions }: { cluster: string; name: CountedFilter; actions: FilterActions }) {
-  const { params } = useRange()
-  const counts = useApiItems('ledger', { cluster, by: name, limit: 500, ...params }, { isAuxiliary: true })
-  const values = (counts.data ?? [])
-    .filter((row) => row.label !== '')
-    .sort((a, b) => b.changes - a.changes)
-    .map((row) => ({ value: row.label, note: formatCount(row.changes) }))
+  const { from, to } = useRange().params
+  const counts = useApi('filterValues', { cluster, by: name, from, to }, { isAuxiliary: true })
+  const values = (counts.data?.items ?? [])
+    .slice(0, maxOffered)
+    .map(({ value, changes }) => ({ value, note: formatCount(changes) }))
   return <Values name={name} actions={actions} values={values} loading={counts.isPending} />
 }
 
