@@ -9,6 +9,7 @@ import type { EffectiveRule } from '../../alerts/rules/effectiveRules'
 import { problemsText, rulesOfFile, templateAdvice } from '../../config/alerts/prometheusRules'
 import { parseYaml } from '../../config/file/configFile'
 import { type AlertRuleInput, alertRuleInput, type InputOf, type ResponseOf } from '../../contract'
+import { issueText, plainIssues } from '../../contract/api/plainIssues'
 import { AppError, badRequest } from '../../core/errors'
 import { isJsonObject } from '../../core/json/jsonObject'
 import { printYaml } from '../../core/text/printYaml'
@@ -106,13 +107,13 @@ function parseRules({ yaml: text, ...options }: InputOf<'importAlertRules'>['bod
   const rules = read.data.alerts.rules.map((raw, index) => {
     if (countValues(raw) > maxValuesPerRule)
       throw invalidYaml(`alerts.rules[${index}] has more than ${maxValuesPerRule} values.`)
-    const rule = alertRuleInput.safeParse(raw)
+    const rule = alertRuleInput.safeParse(raw, plainIssues)
     if (rule.success) return rule.data
     const [issue] = rule.error.issues
     const { data } = named.safeParse(raw)
     const name = data === undefined ? '' : ` (${data.name})`
     throw invalidYaml(
-      `alerts.rules[${index}]${name} is invalid at ${issue?.path.join('.') || 'the top level'}: ${issue?.message}.`,
+      `alerts.rules[${index}]${name} is invalid at ${issue?.path.join('.') || 'the top level'}: ${issueText(issue)}.`,
     )
   })
   const duplicate = rules.find(({ name }, index) => rules.findIndex((one) => one.name === name) !== index)

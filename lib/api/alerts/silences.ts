@@ -5,8 +5,8 @@ import { firingAlerts } from '../../alerts/notify/firingAlerts'
 import { incidentAlertsAt } from '../../alerts/notify/incidents/incidentAlerts'
 import { notifiedAlertOf } from '../../alerts/notify/notification'
 import { compileSilences, windowOf } from '../../alerts/notify/silencing'
-import { compileMatchers } from '../../contract/alerts/labelMatch'
 import type { InputOf, ResponseOf, Silence, SilenceInput } from '../../contract'
+import { compileMatchers } from '../../contract/alerts/labelMatch'
 import { AppError, badRequest } from '../../core/errors'
 import { readDuration } from '../../core/parse/quantity'
 import { parseInstant, timeOf } from '../../core/time/instant'
@@ -90,9 +90,9 @@ function validateSilence(
   const keepsStart = before !== null && body.startsAt === 'now' && isRunning(before, nowMs)
   const startsMs = keepsStart ? before.startsMs : parseStart(body.startsAt, nowMs)
   const endsMs = parseEnd(body.endsAt, Math.max(startsMs, nowMs), nowMs)
-  if (endsMs <= startsMs) throw badRequest('endsAt', 'endsAt must be after startsAt.')
+  if (endsMs <= startsMs) throw badRequest('endsAt', 'endsAt must be after the start.')
   if (endsMs <= nowMs) throw badRequest('endsAt', 'endsAt must be in the future.')
-  if (endsMs - startsMs > maxDurationMs) throw badRequest('endsAt', 'endsAt must be at most one year after startsAt.')
+  if (endsMs - startsMs > maxDurationMs) throw badRequest('endsAt', 'endsAt must be at most one year after the start.')
   if (compileMatchers(body.matchers)({})) {
     throw badRequest(
       'matchers',
@@ -108,7 +108,7 @@ function validateSilence(
 function parseStart(text: string, nowMs: number): number {
   if ('fault' in readDuration(text)) return parseInstant(text, nowMs, 'startsAt')
   // A bare "1h" is ambiguous. Elsewhere in the API it means an hour ago, but here it could mean in an hour.
-  throw badRequest('startsAt', 'A relative startsAt needs a sign, such as +1h or -1h.')
+  throw badRequest('startsAt', 'A relative start needs a sign, such as +1h or -1h.')
 }
 
 /** Parses `endsAt`. A duration, with or without a plus sign, is relative to `fromMs`. */

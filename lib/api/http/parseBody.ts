@@ -1,4 +1,5 @@
 import type { z } from 'zod'
+import { issueText, plainIssues } from '../../contract/api/plainIssues'
 import { AppError } from '../../core/errors'
 import { decodeText } from '../../core/text/decodeText'
 
@@ -10,14 +11,14 @@ const depthLimit = 64
 
 /** Validates the JSON body. Rejects with a BAD_REQUEST that names the field, such as `thresholds.0.value`. */
 export async function parseBody<B extends z.ZodType>(schema: B, request: Request): Promise<z.output<B>> {
-  const parsed = schema.safeParse(jsonOf(await readBodyText(request)))
+  const parsed = schema.safeParse(jsonOf(await readBodyText(request)), plainIssues)
   if (parsed.success) return parsed.data
   const issue = parsed.error.issues[0]
   const path = issue?.path.map(String) ?? []
   // Report the unknown field itself instead of the object that contains it.
   if (issue?.code === 'unrecognized_keys') path.push(issue.keys[0] ?? '')
   const field = path.join('.') || 'body'
-  throw badBody(`${field} is invalid: ${issue?.message ?? 'not valid'}`, field)
+  throw badBody(`${field} is invalid: ${issueText(issue)}`, field)
 }
 
 /** Rejects with BAD_REQUEST if the body exceeds the limit or is not text. */

@@ -1,4 +1,5 @@
 import type { z } from 'zod'
+import { issueText, plainIssues } from '../../contract/api/plainIssues'
 import { AppError } from '../../core/errors'
 
 /** Throws a BAD_REQUEST that names the first invalid parameter. Only a catch-all schema accepts unknown parameters. */
@@ -12,12 +13,12 @@ export function parseQuery<Q extends z.ZodObject>(schema: Q, search: URLSearchPa
     if (Object.hasOwn(values, name)) throw badParameter(name, `${name} is given more than once.`)
     values[name] = value
   }
-  const parsed = schema.safeParse(values)
+  const parsed = schema.safeParse(values, plainIssues)
   if (parsed.success) return parsed.data
   const issue = parsed.error.issues[0]
   const name = String(issue?.path[0] ?? '')
   if (!Object.hasOwn(values, name)) throw badParameter(name, `${name} is missing.`)
-  throw badParameter(name, `${name} is invalid: ${issue?.message ?? 'not valid'}`)
+  throw badParameter(name, `${name} is invalid: ${issueText(issue)}`)
 }
 
 /** An invalid path parameter cannot identify anything, so it results in NOT_FOUND. */

@@ -24,7 +24,7 @@ export const ruleThreshold = z.strictObject({
 })
 
 const text = z.string().max(4_000)
-const labelName = z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_]{0,99}$/, 'a label name')
+const labelName = z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_]{0,99}$/, 'a label name of letters, digits and "_"')
 
 /** The name becomes the `alertname` label, whose value can be any text in Prometheus. */
 export const ruleName = z

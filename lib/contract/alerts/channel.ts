@@ -6,6 +6,7 @@ import { severity } from './alertRule'
 import { headersProblem } from './channelHeaders'
 import { type ChannelField, type ChannelTarget, channelKindNames, fieldsOf } from './channelKinds'
 import { jsonBodyProblem } from './channelTemplate'
+import { ruleDuration } from './ruleDuration'
 
 /**
  * Schemas for notification channels. Secrets are write-only. A response contains `secretSet` instead, and a PUT without
@@ -106,7 +107,7 @@ export const channelTarget = z.discriminatedUnion('kind', [firstKind, ...otherKi
   ChannelTarget
 >
 
-const clockTime = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'HH:MM')
+const clockTime = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'a time as HH:MM, such as 22:00')
 export const quietHours = z.object({
   days: z
     .array(z.number().int().min(0).max(6))
@@ -162,27 +163,15 @@ export const channelInput = z.strictObject({
     .max(10)
     .default([])
     .describe('Labels to group by, in addition to those of the rule.'),
-  groupWaitMs: z
-    .number()
-    .int()
-    .min(0)
-    .max(3_600_000)
+  groupWaitMs: ruleDuration(0, 3_600_000)
     .default(0)
-    .describe('How long the first notification for a group waits for more alerts, in milliseconds.'),
-  groupIntervalMs: z
-    .number()
-    .int()
-    .min(0)
-    .max(dayMs)
+    .describe('How long the first notification for a group waits for more alerts: milliseconds, or text such as 30s.'),
+  groupIntervalMs: ruleDuration(0, dayMs)
     .default(300_000)
-    .describe('Minimum time between notifications for a group, in milliseconds.'),
-  repeatIntervalMs: z
-    .number()
-    .int()
-    .min(60_000)
-    .max(2_592_000_000)
+    .describe('Minimum time between notifications for a group: milliseconds, or text such as 5m.'),
+  repeatIntervalMs: ruleDuration(60_000, 30 * dayMs)
     .default(14_400_000)
-    .describe('How often to repeat the notification while an alert is firing, in milliseconds.'),
+    .describe('How often to repeat the notification while an alert is firing: milliseconds, or text such as 4h.'),
   sendResolved: z.boolean().default(true).describe('Whether to send a notification when an alert resolves.'),
   quoteValues: z
     .boolean()

@@ -2,14 +2,19 @@ import { z } from 'zod'
 import { readDuration } from '../../core/parse/quantity'
 import { dayMs } from '../../core/time/lengths'
 
-/** The durations of alert rules. They are stored in milliseconds, and can be written as text such as `10m`. */
+/** The durations of alert rules and channels. They are stored in milliseconds, and can be written as text such as `10m`. */
 
-export function ruleDuration(minMs: number) {
+function limitText(ms: number): string {
+  if (ms > dayMs) return `${ms / dayMs} days`
+  return ms >= 3_600_000 ? `${ms / 3_600_000} h` : `${ms / 1000} s`
+}
+
+export function ruleDuration(minMs: number, maxMs = 31 * dayMs) {
   const milliseconds = z
     .number()
     .int()
-    .min(minMs, `a duration of at least ${minMs / 1000} s`)
-    .max(31 * dayMs, 'a duration of at most 31 days')
+    .min(minMs, `a duration of at least ${limitText(minMs)}`)
+    .max(maxMs, `a duration of at most ${limitText(maxMs)}`)
   return z.preprocess((input, context) => {
     if (typeof input !== 'string') return input
     const read = readDuration(input)

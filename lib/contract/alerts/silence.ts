@@ -13,7 +13,7 @@ export type WeeklyPeriod = z.infer<typeof weeklyPeriod>
 
 /** All matchers must match. They apply to the alert's labels, plus `alertname`, `severity` and `cluster`. */
 export const silenceInput = z.strictObject({
-  matchers: z.array(labelMatcher).min(1).max(20),
+  matchers: z.array(labelMatcher).min(1, 'at least one label is required').max(20),
   author,
   reason,
   startsAt: instantParam.default('now'),

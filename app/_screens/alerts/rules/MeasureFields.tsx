@@ -7,7 +7,14 @@ import { FieldError } from '@/app/_ui/FormParts'
 import { useTypedText } from '@/app/_ui/form/useTypedText'
 import { Segmented } from '@/app/_ui/Segmented'
 import { Select } from '@/app/_ui/Select'
-import { type AlertExpression, type AlertMeasure, alertStateCatalogue, alertStates } from '@/lib/contract/plain'
+import {
+  type AlertExpression,
+  type AlertMeasure,
+  alertStateCatalogue,
+  alertStates,
+  issueText,
+  plainIssues,
+} from '@/lib/contract/plain'
 import type { ParseResult } from '@/lib/core/parse/quantity'
 import { MatcherFields } from '../MatcherFields'
 import { ChangeFields } from './ChangeFields'
@@ -169,9 +176,9 @@ function ExpressionField({ measure, set }: { measure: MeasureOf<'expression'>; s
   })
   function parse(text: string): ParseResult<AlertExpression> {
     try {
-      const { data, error } = schema?.safeParse(JSON.parse(text)) ?? {}
+      const { data, error } = schema?.safeParse(JSON.parse(text), plainIssues) ?? {}
       const issue = error?.issues[0]
-      return data ? { value: data } : { fault: `${issue?.path.join('.') || 'The expression'}: ${issue?.message ?? ''}` }
+      return data ? { value: data } : { fault: `${issue?.path.join('.') || 'The expression'}: ${issueText(issue)}` }
     } catch {
       return { fault: 'This is not valid JSON.' }
     }
