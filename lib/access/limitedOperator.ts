@@ -1,6 +1,6 @@
 import { type Grant, needsAllClustersMessage } from '../contract'
 import { AppError } from '../core/errors'
-import type { ClusterRef, OperatorWriter, SilenceRow, StoreReader } from '../store'
+import type { ClusterRef, OperatorWriter, SavedRule, SilenceRow, StoreReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
 
 /**
@@ -25,6 +25,12 @@ export function limitedOperator(operator: OperatorWriter, reader: StoreReader, g
       )
   }
 
+  async function saveAlertRule(rule: SavedRule): Promise<void> {
+    if (rule.source === 'builtin') throw permissionDenied(needsAllClustersMessage)
+    await checkRule(rule.id, rule.document)
+    await operator.saveAlertRule(rule)
+  }
+
   async function checkSilence(silence: SilenceRow | null): Promise<void> {
     if (silence !== null && isSilenceWithinGrant(grant, silence)) return
     const labels = [
@@ -39,11 +45,9 @@ export function limitedOperator(operator: OperatorWriter, reader: StoreReader, g
   return {
     as: (name) => limitedOperator(operator.as(name), reader, grant),
     close: operator.close,
-    async saveAlertRule(rule) {
-      if (rule.source === 'builtin') throw permissionDenied(needsAllClustersMessage)
-      await checkRule(rule.id, rule.document)
-      await operator.saveAlertRule(rule)
-    },
+    saveAlertRule,
+    saveTogether: ({ rule, channels, silences }) =>
+      rule === null || channels.length > 0 || silences.length > 0 ? deny() : saveAlertRule(rule),
     async deleteAlertRule(id) {
       await checkRule(id, null)
       return operator.deleteAlertRule(id)

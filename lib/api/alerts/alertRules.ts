@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import { builtInGroupOf, builtInRules, runbookOf } from '../../alerts/builtin'
 import { appliesTo } from '../../alerts/engine/ruleCache'
 import type { LabelledCluster } from '../../alerts/evaluation/scrapeTarget'
@@ -13,14 +14,17 @@ import { printMeasure } from '../../alerts/rules/promql'
 import { windowMsOf } from '../../alerts/rules/ruleWindow'
 import { topicOf } from '../../alerts/rules/topicOf'
 import { unitOf } from '../../alerts/rules/unitOf'
-import type { AlertRule, AlertRuleInput, InputOf, ResponseOf } from '../../contract'
+import { type AlertRule, type AlertRuleInput, alertRuleInput, type InputOf, type ResponseOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../core/time/instant'
+import { unknownClusterText } from '../../format/unknownCluster'
 import { mapInBatches } from '../../history/common/mapInBatches'
 import { snapshotOf } from '../../history/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import type { WriteScope } from '../../query/common/writeScope'
-import { renamedChannels, renamedSilences } from './ruleSelectors'
+import type { SavedRule } from '../../store'
+import { channelsOfRule } from './ruleChannels'
+import { renamedSilences } from './ruleSelectors'
 
 /** More rules than this are probably a mistake, and would slow down every response. */
 const rulesLimit = 2_000
@@ -39,42 +43,48 @@ export async function alertRule(scope: Scope, input: InputOf<'alertRule'>): Prom
   return itemOf(scope, await ruleOf(scope, input.id))
 }
 
-export async function createAlertRule(scope: WriteScope, input: InputOf<'createAlertRule'>): Promise<AlertRule> {
+export async function createAlertRule(scope: WriteScope, { body }: InputOf<'createAlertRule'>): Promise<AlertRule> {
+  const { channels: wanted, ...rule } = body
   const rules = await loadEffectiveRules(scope)
   if (rules.length >= rulesLimit) throw badRequest('body', `The limit of ${rulesLimit} rules has been reached.`)
-  rejectDuplicateName(input.body, rules, null)
-  await validateRule(scope, input.body)
+  rejectDuplicateName(rule, rules, null)
+  await validateRule(scope, rule)
   const id = `rule-${randomUUID()}`
-  await saveRule(scope, id, input.body)
+  const channels = await channelsOfRule(scope, { from: rule.name, to: rule.name }, wanted)
+  await scope.operator.saveTogether({ rule: savedRule(id, rule), channels, silences: [] })
   return itemOf(scope, await ruleOf(scope, id))
 }
 
-export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeAlertRule'>): Promise<AlertRule> {
-  const rule = await ruleOf(scope, input.id)
-  rejectIfConfigured(rule)
+export async function changeAlertRule(scope: WriteScope, { id, body }: InputOf<'changeAlertRule'>): Promise<AlertRule> {
+  const { channels: wanted, ...rule } = body
+  const saved = await ruleOf(scope, id)
+  const to = rule.name
+  // Choosing channels is no edit of the rule, so it also works for one from the configuration file.
+  if (wanted !== undefined && isDeepStrictEqual(rule, alertRuleInput.parse(JSON.parse(JSON.stringify(saved.rule))))) {
+    const channels = await channelsOfRule(scope, { from: to, to }, wanted)
+    await scope.operator.saveTogether({ rule: null, channels, silences: [] })
+    return itemOf(scope, saved)
+  }
+  rejectIfConfigured(saved)
   const rules = await loadEffectiveRules(scope)
-  rejectDuplicateName(input.body, rules, rule.id)
-  if (rule.source === 'builtin' && input.body.name !== rule.rule.name) {
+  rejectDuplicateName(rule, rules, saved.id)
+  if (saved.source === 'builtin' && to !== saved.rule.name) {
     throw badRequest('name', 'A built-in rule cannot be renamed. Create a new rule instead.')
   }
-  await validateRule(scope, input.body, rule.rule)
-  const from = rule.rule.name
-  const to = input.body.name
+  await validateRule(scope, rule, saved.rule)
   // If another rule has the old name too, that one took precedence and keeps its channels.
-  const isNameKept = from === to || rules.some((other) => other.id !== rule.id && other.rule.name === from)
-  const channels = isNameKept ? [] : await renamedChannels(scope, from, to)
-  const silences = isNameKept ? [] : await renamedSilences(scope, from, to)
-  // Silences come first, so that the rule is never evaluated under a name that they do not match.
-  for (const silence of silences) await scope.operator.saveSilence(silence)
-  await saveRule(scope, rule.id, input.body)
-  for (const channel of channels) await scope.operator.saveChannel(channel)
-  return itemOf(scope, await ruleOf(scope, rule.id))
+  const isShadowed = rules.some((other) => other.id !== saved.id && other.rule.name === saved.rule.name)
+  const from = isShadowed ? to : saved.rule.name
+  const channels = await channelsOfRule(scope, { from, to }, wanted)
+  const silences = from === to ? [] : await renamedSilences(scope, from, to)
+  await scope.operator.saveTogether({ rule: savedRule(saved.id, rule), channels, silences })
+  return itemOf(scope, await ruleOf(scope, saved.id))
 }
 
-export function saveRule({ operator }: WriteScope, id: string, rule: AlertRuleInput): Promise<void> {
+export function savedRule(id: string, rule: AlertRuleInput): SavedRule {
   const original = builtInRules.find(({ name }) => builtinId(name) === id)
   const document = original ? editOf(rule, original) : rule
-  return operator.saveAlertRule({ id, name: rule.name, source: original ? 'builtin' : 'database', document })
+  return { id, name: rule.name, source: original ? 'builtin' : 'database', document }
 }
 
 /** Resets a built-in rule to its default, or deletes a custom one. Rejects a rule from the configuration file. */
@@ -131,9 +141,9 @@ function rejectDuplicateName(rule: AlertRuleInput, rules: readonly EffectiveRule
 
 /** Rejects a rule that is invalid or refers to an unknown cluster or metric. The error names the field. */
 async function validateRule(scope: Scope, rule: AlertRuleInput, saved?: AlertRuleInput): Promise<void> {
-  const watched = new Set((await scope.reader.clusters()).map((cluster) => cluster.name))
-  const unknown = rule.clusters.findIndex((name) => !watched.has(name))
-  if (unknown >= 0) throw badRequest(`clusters.${unknown}`, 'clusters contains an unknown cluster.')
+  const watched = (await scope.reader.clusters()).map((cluster) => cluster.name)
+  for (const [index, name] of rule.clusters.entries())
+    if (!watched.includes(name)) throw badRequest(`clusters.${index}`, unknownClusterText(name, watched))
   checkRule(rule, await recordedMetrics(scope), await labelledClusters(scope))
   checkPaths(rule, saved)
 }

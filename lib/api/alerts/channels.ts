@@ -21,7 +21,7 @@ import { AppError, badRequest } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { WriteScope } from '../../query/common/writeScope'
 import { isChannelFailing } from '../../query/service/isChannelFailing'
-import type { ChannelHealthRow, OutboxCount } from '../../store/interfaces/notify'
+import type { ChannelHealthRow, ChannelRow, OutboxCount } from '../../store/interfaces/notify'
 import { missingRuleCheck } from './ruleSelectors'
 
 /** API handlers for notification channels. Secrets are write-only and never appear in a response. */
@@ -37,10 +37,15 @@ export async function channel(scope: WriteScope, input: InputOf<'channel'>): Pro
 }
 
 export async function createChannel(scope: WriteScope, { body }: InputOf<'createChannel'>): Promise<Channel> {
+  return save(scope, await newChannelRow(scope, body))
+}
+
+/** Validates a new channel, and returns it as it is stored. */
+export async function newChannelRow(scope: WriteScope, body: ChannelInput): Promise<ChannelRow> {
   const existing = await allChannels(scope)
   if (existing.length >= channelsLimit)
     throw badRequest('body', `The limit of ${channelsLimit} channels has been reached.`)
-  return save(scope, `channel-${randomUUID()}`, body, existing, scope.nowMs)
+  return checkedRow(scope, `channel-${randomUUID()}`, body, existing, scope.nowMs)
 }
 
 export async function changeChannel(scope: WriteScope, { id, body }: InputOf<'changeChannel'>): Promise<Channel> {
@@ -52,7 +57,7 @@ export async function changeChannel(scope: WriteScope, { id, body }: InputOf<'ch
   // The new fields and the stored secrets were validated separately, so the merged target is validated again.
   const merged = { ...body, target: channelTarget.parse(target) }
   const row = await scope.reader.channel(id)
-  return save(scope, id, merged, await allChannels(scope), row?.createdMs ?? scope.nowMs)
+  return save(scope, checkedRow(scope, id, merged, await allChannels(scope), row?.createdMs ?? scope.nowMs))
 }
 
 export async function deleteChannel(scope: WriteScope, { id }: InputOf<'deleteChannel'>): Promise<{ deleted: true }> {
@@ -84,13 +89,18 @@ async function editableChannel(scope: WriteScope, id: string): Promise<Decrypted
   return found
 }
 
-async function save(
+async function save(scope: WriteScope, row: ChannelRow): Promise<Channel> {
+  await scope.operator.saveChannel(row)
+  return itemOf(scope, decryptChannel(row, scope.notify.keys))
+}
+
+function checkedRow(
   scope: WriteScope,
   id: string,
   body: ChannelInput,
   existing: readonly DecryptedChannel[],
   createdMs: number,
-): Promise<Channel> {
+): ChannelRow {
   validateChannel(body)
   checkPrivateAddress(
     scope,
@@ -101,7 +111,7 @@ async function save(
     throw badRequest('name', `A channel named ${JSON.stringify(body.name)} already exists.`)
   }
   const { shown, secrets } = splitTarget(body.target)
-  const row = {
+  return {
     id,
     name: body.name,
     document: { ...body, target: shown },
@@ -109,8 +119,6 @@ async function save(
     createdMs,
     updatedMs: scope.nowMs,
   }
-  await scope.operator.saveChannel(row)
-  return itemOf(scope, decryptChannel(row, scope.notify.keys))
 }
 
 /** An admin allows one destination. An editor can change the rest of that channel, but cannot point it elsewhere. */

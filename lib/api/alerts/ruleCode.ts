@@ -16,7 +16,7 @@ import { printYaml } from '../../core/text/printYaml'
 import type { Scope } from '../../history/common/scope'
 import { convertRules, type ReadRules, withUniqueNames } from '../../promql/ruleGroups'
 import type { WriteScope } from '../../query/common/writeScope'
-import { labelledClusters, loadEffectiveRules, recordedMetrics, saveRule } from './alertRules'
+import { labelledClusters, loadEffectiveRules, recordedMetrics, savedRule } from './alertRules'
 
 /** Exports the rules that users created or edited, in the format of the configuration file. */
 
@@ -78,7 +78,7 @@ export async function importAlertRules(
       continue
     }
     result[existing === undefined ? 'created' : 'changed'].push(rule.name)
-    saves.push(() => saveRule(scope, existing?.id ?? `rule-${randomUUID()}`, rule))
+    saves.push(() => scope.operator.saveAlertRule(savedRule(existing?.id ?? `rule-${randomUUID()}`, rule)))
   }
   const names = new Set(imported.map(({ name }) => name))
   for (const one of body.replace ? existingByName.values() : []) {

@@ -1,38 +1,77 @@
+import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { isLimited } from '../../access'
 import { builtInRules } from '../../alerts/builtin'
 import { directRules } from '../../alerts/notify/directAlerts'
 import { effectiveRules } from '../../alerts/rules/effectiveRules'
+import {
+  type ChannelInput,
+  channelInput,
+  type LabelMatcher,
+  type RuleChannels,
+  settingsChannelId,
+  settingsChannelName,
+} from '../../contract'
 import { compileMatchers } from '../../contract/alerts/labelMatch'
-import { escapeRegExp } from '../../core/text/escapeRegExp'
-import { type ChannelInput, type LabelMatcher, labelMatcher } from '../../contract'
+import { renamedMatcher } from '../../contract/alerts/renamedMatcher'
+import { joinMatchers, selects, splitMatchers, withRule } from '../../contract/plain'
 import { badRequest } from '../../core/errors'
+import { escapeRegExp } from '../../core/text/escapeRegExp'
 import type { WriteScope } from '../../query/common/writeScope'
 import type { ChannelRow, SilenceRow } from '../../store'
 
 /** Channels and silences select a rule by its name. Unless they follow a rename, alerts silently stop or start arriving. */
 
-const withMatchers = z.looseObject({ matchers: z.array(labelMatcher) })
+const withMatchers = z.looseObject({ matchers: channelInput.shape.matchers })
 
-/** Returns the channels that must be saved with the renamed rule. Rejects the rename if one cannot follow it. */
-export async function renamedChannels(scope: WriteScope, from: string, to: string): Promise<ChannelRow[]> {
-  const isAffected = (matcher: LabelMatcher) => renamed(matcher, from, to) !== matcher
-  const rows = (await scope.reader.channels()).flatMap((row) => {
+/** Returns the channels that must be saved with a rule. Rejects a rename or a choice that one of them cannot follow. */
+export async function changedChannels(
+  scope: WriteScope,
+  { from, to }: { readonly from: string; readonly to: string },
+  { add, remove }: Pick<RuleChannels, 'add' | 'remove'>,
+): Promise<ChannelRow[]> {
+  const stored = await scope.reader.channels()
+  const configured = scope.notify.settings.channels
+  for (const id of [...add, ...remove]) {
+    if (configured.some(({ name }) => settingsChannelId(name) === id))
+      throw badRequest(
+        'channels',
+        `The channel ${settingsChannelName(id)} is defined in the configuration file. Change it there.`,
+      )
+    if (!stored.some((row) => row.id === id)) throw badRequest('channels', 'One of the channels no longer exists.')
+  }
+  const isRenamed = (matcher: LabelMatcher) => renamedMatcher(matcher, from, to) !== matcher
+  const rows = stored.flatMap((row) => {
     const { data } = withMatchers.safeParse(row.document)
-    if (!data?.matchers.some(isAffected)) return []
-    const document = { ...data, matchers: data.matchers.map((matcher) => renamed(matcher, from, to)) }
-    return { ...row, document, updatedMs: scope.nowMs }
+    if (data === undefined) return []
+    const renamed = data.matchers.map((matcher) => renamedMatcher(matcher, from, to))
+    const isChosen = add.includes(row.id) || remove.includes(row.id)
+    const matchers = isChosen ? selecting(renamed, to, add.includes(row.id)) : renamed
+    if (isDeepStrictEqual(matchers, data.matchers)) return []
+    return { ...row, document: { ...data, matchers }, updatedMs: scope.nowMs }
   })
-  const configured = scope.notify.settings.channels.find(({ matchers }) => matchers.some(isAffected))
-  if (isLimited(scope.caller) && (configured !== undefined || rows.length > 0))
+  const fixed = configured.find(({ matchers }) => matchers.some(isRenamed))
+  if (isLimited(scope.caller) && (fixed !== undefined || rows.length > 0))
     throw badRequest('name', 'A channel selects this rule by name. Ask an editor of all clusters to rename it.')
-  const stuck = configured ?? rows.find(({ document }) => !withMatchers.safeParse(document).success)
-  if (stuck === undefined) return rows
-  const place = stuck === configured ? ' in the configuration file' : ''
-  throw badRequest(
-    'name',
-    `The channel ${stuck.name}${place} selects this rule by name. Let it match both names first.`,
-  )
+  if (fixed !== undefined)
+    throw badRequest(
+      'name',
+      `The channel ${fixed.name} in the configuration file selects this rule by name. Let it match both names first.`,
+    )
+  for (const { name, document } of rows) checkMatchers(name, document.matchers)
+  return rows
+}
+
+/** Adds a rule to the matchers of a channel, or removes it. They accept the same alerts of all other rules. */
+export function selecting(matchers: LabelMatcher[], name: string, isSelected: boolean): LabelMatcher[] {
+  const { rules, others } = splitMatchers(matchers)
+  return selects(rules, name) === isSelected ? matchers : joinMatchers(withRule(rules, name, isSelected), others)
+}
+
+/** A channel whose stored matchers exceed the limits could not be read again. */
+export function checkMatchers(channel: string, matchers: readonly LabelMatcher[]): void {
+  if (!withMatchers.safeParse({ matchers }).success)
+    throw badRequest('channels', `The channel ${channel} has too many rules or labels. Remove some of them first.`)
 }
 
 /**
@@ -56,6 +95,8 @@ export async function missingRuleCheck({ reader, caller }: WriteScope) {
   return ({ matchers }: Pick<ChannelInput, 'matchers'>): string | null => {
     const own = matchers.filter(({ name }) => name === 'alertname')
     const matches = compileMatchers(own)
+    // An empty list of rules was chosen on purpose.
+    if (own.some(({ op, value }) => op === '=' && value === '')) return null
     // A limited caller does not see every rule.
     if (isLimited(caller) || names.some((alertname) => matches({ alertname }))) return null
     const selector = own.map(({ name, op, value }) => `${name}${op}${JSON.stringify(value)}`).join(', ')
@@ -70,16 +111,4 @@ function widened(matcher: LabelMatcher, from: string, to: string): LabelMatcher 
   const matches = compileMatchers([{ name, op: '=~', value: pattern }])
   if (name !== 'alertname' || !matches({ alertname: from }) || matches({ alertname: to })) return matcher
   return { name, op: op === '=' || op === '=~' ? '=~' : '!~', value: `${pattern}|${escapeRegExp(to)}` }
-}
-
-/** Replaces the name where it is the value, or one of a pattern's alternatives. A wider pattern names no single rule. */
-function renamed(matcher: LabelMatcher, from: string, to: string): LabelMatcher {
-  const { name, op, value } = matcher
-  if (name !== 'alertname') return matcher
-  if (op === '=' || op === '!=') return value === from ? { ...matcher, value: to } : matcher
-  const matches = compileMatchers([{ name, op: '=~', value }])
-  if (!matches({ alertname: from }) || matches({ alertname: to })) return matcher
-  const spellings = [escapeRegExp(from), from].map(escapeRegExp).join('|')
-  const next = value.replace(new RegExp(`(?<=^|[|(^]|\\(\\?:)(?:${spellings})(?=$|[|)$])`), () => escapeRegExp(to))
-  return next === value ? matcher : { ...matcher, value: next }
 }

@@ -13,19 +13,24 @@ const duration = ruleDuration(1_000).describe(
   'Time window, from 1 second to 31 days: milliseconds, or text such as 10m.',
 )
 const metricName = z.string().regex(/^[a-zA-Z_:][a-zA-Z0-9_:]{0,199}$/, 'a metric name')
-const labelName = z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_]{0,99}$/, 'a label name')
+const labelName = z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_]{0,99}$/, 'a label name of letters, digits and "_"')
 
-export const labelMatcher = z
-  .object({
-    name: labelName.describe('Label name.'),
-    op: z.enum(['=', '!=', '=~', '!~']).default('=').describe('Match operator, as in Prometheus.'),
-    value: z.string().max(1_000).describe('Label value, or a regular expression that must match the entire value.'),
-  })
-  .check(({ value: { op, value }, issues }) => {
-    const fault = op === '=~' || op === '!~' ? regexError(value) : null
-    if (fault === null) return
-    issues.push({ code: 'custom', path: ['value'], input: value, message: `invalid regular expression: ${fault}` })
-  })
+export const labelMatcherUpTo = (maxLength: number) =>
+  z
+    .object({
+      name: labelName.describe('Label name.'),
+      op: z.enum(['=', '!=', '=~', '!~']).default('=').describe('Match operator, as in Prometheus.'),
+      value: z
+        .string()
+        .max(maxLength)
+        .describe('Label value, or a regular expression that must match the entire value.'),
+    })
+    .check(({ value: { op, value }, issues }) => {
+      const fault = op === '=~' || op === '!~' ? regexError(value) : null
+      if (fault === null) return
+      issues.push({ code: 'custom', path: ['value'], input: value, message: `invalid regular expression: ${fault}` })
+    })
+export const labelMatcher = labelMatcherUpTo(1_000)
 export type LabelMatcher = z.infer<typeof labelMatcher>
 
 const where = z.array(labelMatcher).max(20).default([]).describe('Label matchers. A series must match all of them.')

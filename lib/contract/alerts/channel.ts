@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { dayMs } from '../../core/time/lengths'
 import { time } from '../api/common'
-import { labelMatcher } from './alertExpression'
-import { severity } from './alertRule'
+import { labelMatcherUpTo } from './alertExpression'
+import { alertRuleInput, severity } from './alertRule'
 import { headersProblem } from './channelHeaders'
 import { type ChannelField, type ChannelTarget, channelKindNames, fieldsOf } from './channelKinds'
 import { jsonBodyProblem } from './channelTemplate'
@@ -153,7 +153,8 @@ export const channelInput = z.strictObject({
     .optional()
     .describe('Lets this channel send to a private or loopback address. Only an admin can set it.'),
   matchers: z
-    .array(labelMatcher)
+    // One matcher can list several hundred rules.
+    .array(labelMatcherUpTo(20_000))
     .max(20)
     .default([])
     .describe('Label matchers that select the alerts to send. Empty means all alerts.'),
@@ -200,6 +201,20 @@ export const channelInput = z.strictObject({
     .describe('Notification templates, with the same placeholders as rule annotations.'),
 })
 export type ChannelInput = z.infer<typeof channelInput>
+
+const channelIds = z.array(z.string().max(200)).max(100).default([])
+const ruleChannels = z
+  .strictObject({
+    add: channelIds.describe('IDs of channels whose list of rules gains this rule. Their other filters still apply.'),
+    remove: channelIds.describe('IDs of channels that stop receiving this rule.'),
+    create: channelInput.optional().describe('A new channel. If its matchers list rules, this rule is added to them.'),
+  })
+  .refine(({ add, remove }) => !add.some((id) => remove.includes(id)), 'no channel can be both added and removed')
+export type RuleChannels = z.infer<typeof ruleChannels>
+
+export const ruleWithChannels = alertRuleInput.extend({
+  channels: ruleChannels.optional().describe('Changes of channels, which are saved with the rule or not at all.'),
+})
 
 export const channel = z.object({
   ...channelInput.shape,

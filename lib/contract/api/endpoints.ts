@@ -26,14 +26,13 @@ import {
 } from '../alerts/alert'
 import {
   alertRule,
-  alertRuleInput,
   alertRulesQuery,
   backtestInput,
   backtestResponse,
   ruleCodeInput,
   ruleCodeResponse,
 } from '../alerts/alertRule'
-import { channel, channelInput, channelTestResponse } from '../alerts/channel'
+import { channel, channelInput, channelTestResponse, ruleWithChannels } from '../alerts/channel'
 import { silence, silenceInput, silencesQuery } from '../alerts/silence'
 import { applicationsResponse } from '../applications/application'
 import {
@@ -769,7 +768,7 @@ export const endpoints = {
   ),
   acknowledgeAlert: bodyEndpoint(routes.acknowledgeAlert, 'Acknowledge an alert', alertParams, acknowledgeInput, alert),
   alertRules: jsonEndpoint(routes.alertRules, 'List alert rules by name', alertRulesQuery, pageOf(alertRule)),
-  createAlertRule: bodyEndpoint(routes.createAlertRule, 'Create an alert rule', none, alertRuleInput, alertRule),
+  createAlertRule: bodyEndpoint(routes.createAlertRule, 'Create an alert rule', none, ruleWithChannels, alertRule),
   backtestAlertRule: readsHistory({
     ...bodyEndpoint(
       routes.backtestAlertRule,
@@ -804,7 +803,7 @@ export const endpoints = {
     routes.changeAlertRule,
     'Update an alert rule (built-in rules cannot be renamed)',
     ruleParams,
-    alertRuleInput,
+    ruleWithChannels,
     alertRule,
   ),
   deleteAlertRule: itemEndpoint(

@@ -1,5 +1,6 @@
 import type { BurstChanges, ChangeRecord, Severity, Wording, Wordings } from '../../contract'
 import type { ClusterRef, Ownership } from './identity'
+import type { ChannelRow, SilenceRow } from './notify'
 
 /**
  * Alert rules, alerts and their transitions between phases. There are three writers:
@@ -253,9 +254,22 @@ export interface AlertWriter {
   dropAlerts(ownership: Ownership, before: { resolvedMs: number; cancelledMs: number }): Promise<number>
 }
 
+export interface SavedRule {
+  readonly id: string
+  readonly name: string
+  readonly source: 'builtin' | 'database'
+  readonly document: unknown
+}
+
 export interface AlertOperator {
   /** Creates or replaces a rule. Rejects with BAD_REQUEST if another rule of that source has the name. */
-  saveAlertRule(rule: { id: string; name: string; source: 'builtin' | 'database'; document: unknown }): Promise<void>
+  saveAlertRule(rule: SavedRule): Promise<void>
+  /** Saves a rule with the channels and silences that select it, in one transaction. An unchanged rule is null. */
+  saveTogether(items: {
+    rule: SavedRule | null
+    channels: readonly ChannelRow[]
+    silences: readonly SilenceRow[]
+  }): Promise<void>
   /** Returns false if the rule does not exist. */
   deleteAlertRule(id: string): Promise<boolean>
   /** Replaces any earlier acknowledgement and adds a transition. Returns false if the alert does not exist. */

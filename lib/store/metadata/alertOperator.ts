@@ -1,6 +1,7 @@
-import type { AlertOperator } from '../interfaces/alerts'
+import type { AlertOperator, SavedRule } from '../interfaces/alerts'
 import { type Models, nameTaken } from './client'
 import type { Announce, LoggedChanges, LoggedObject } from './loggedChanges'
+import { createNotifyOperator } from './notifyOperator'
 
 const ruleSubject = (id: string): LoggedObject => ({
   kind: 'alert rule',
@@ -27,15 +28,22 @@ async function rulesChanged(db: Models, announce: Announce): Promise<void> {
   announce('alerts')
 }
 
-export function createAlertOperator({ clock, change }: LoggedChanges): AlertOperator {
+export function createAlertOperator({ clock, change, together }: LoggedChanges): AlertOperator {
+  const saveRule = (within: typeof change, { id, name, source, document }: SavedRule) =>
+    within(ruleSubject(id), async (db, announce) => {
+      if ((await db.alertRule.count({ where: { name, source, id: { not: id } } })) > 0) throw nameTaken('A rule', name)
+      const update = { name, source, document: JSON.stringify(document), updatedMs: clock.nowMs() }
+      await db.alertRule.upsert({ where: { id }, update, create: { id, ...update } })
+      await rulesChanged(db, announce)
+    })
   return {
-    saveAlertRule: ({ id, name, source, document }) =>
-      change(ruleSubject(id), async (db, announce) => {
-        if ((await db.alertRule.count({ where: { name, source, id: { not: id } } })) > 0)
-          throw nameTaken('A rule', name)
-        const update = { name, source, document: JSON.stringify(document), updatedMs: clock.nowMs() }
-        await db.alertRule.upsert({ where: { id }, update, create: { id, ...update } })
-        await rulesChanged(db, announce)
+    saveAlertRule: (rule) => saveRule(change, rule),
+    saveTogether: ({ rule, channels, silences }) =>
+      together(async (within) => {
+        const { saveChannel, saveSilence } = createNotifyOperator({ change: within })
+        if (rule !== null) await saveRule(within, rule)
+        for (const channel of channels) await saveChannel(channel)
+        for (const silence of silences) await saveSilence(silence)
       }),
     deleteAlertRule: (id) =>
       change(ruleSubject(id), async (db, announce) => {

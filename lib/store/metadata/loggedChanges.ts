@@ -23,21 +23,23 @@ export interface LoggedObject {
 /** Notifies open pages of the change. Without `clusterId`, the notification applies to all clusters. */
 export type Announce = (topic: StreamTopic, clusterId?: number) => void
 
+type Change = <T>(subject: LoggedObject, work: (db: Models, announce: Announce) => Promise<T>) => Promise<T>
+
 /** The only way for an OperatorWriter to write. `change` adds the operator log entry in the same transaction. */
 export interface LoggedChanges extends Pick<MetadataClient, 'engine' | 'read'> {
   readonly clock: Clock
-  change<T>(subject: LoggedObject, work: (db: Models, announce: Announce) => Promise<T>): Promise<T>
+  readonly change: Change
+  /** Makes several changes in one transaction. Each has its own log entry. */
+  together<T>(work: (change: Change) => Promise<T>): Promise<T>
 }
 
 /** `by` is the user name for the log entries, or null if sign-in is off. */
 export function loggedChanges(client: MetadataClient, clock: Clock, by: string | null): LoggedChanges {
-  return {
-    clock,
-    engine: client.engine,
-    read: client.read,
-    async change({ kind, describe, note = null }, work) {
-      const changed: Parameters<Announce>[] = []
-      const written = await client.write(async (db) => {
+  async function together<T>(run: (change: Change) => Promise<T>): Promise<T> {
+    const changed: Parameters<Announce>[] = []
+    const written = await client.write(async (db) => {
+      let isLogged = false
+      const outcome = await run(async ({ kind, describe, note = null }, work) => {
         const before = await describe(db)
         const result = await work(db, (...counter) => changed.push(counter))
         const after = await describe(db)
@@ -47,13 +49,23 @@ export function loggedChanges(client: MetadataClient, clock: Clock, by: string |
         const newest = await db.operatorLog.findFirst({ orderBy: { seq: 'desc' }, select: { seq: true, hash: true } })
         const entry = nextLogEntry(newest, { atMs: clock.nowMs(), by, kind, name, note, ...documents })
         await db.operatorLog.create({ data: entry })
-        // The lock is taken last, because it blocks every collector until this transaction commits.
-        if (client.engine === 'postgresql') await db.$executeRawUnsafe(lockPart('pulses'))
-        for (const counter of changed) await db.$executeRawUnsafe(announceSql(...counter))
+        isLogged = true
         return result
       })
-      announceCommit(['settings', ...changed.map(([topic]) => topic)])
-      return written
-    },
+      if (!isLogged) return outcome
+      // The lock is taken last, because it blocks every collector until this transaction commits.
+      if (client.engine === 'postgresql') await db.$executeRawUnsafe(lockPart('pulses'))
+      for (const counter of changed) await db.$executeRawUnsafe(announceSql(...counter))
+      return outcome
+    })
+    announceCommit(['settings', ...changed.map(([topic]) => topic)])
+    return written
+  }
+  return {
+    clock,
+    engine: client.engine,
+    read: client.read,
+    together,
+    change: (subject, work) => together((change) => change(subject, work)),
   }
 }

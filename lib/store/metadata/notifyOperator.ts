@@ -39,7 +39,7 @@ async function changed(db: Models, announce: Announce, { count } = { count: 1 })
   return true
 }
 
-export function createNotifyOperator({ change }: LoggedChanges): NotifyOperator {
+export function createNotifyOperator({ change }: Pick<LoggedChanges, 'change'>): NotifyOperator {
   return {
     saveSilence: ({ id, matchers, author, reason, startsMs, endsMs, createdMs, updatedMs, schedule }) =>
       change(silenceSubject(id), async (db, announce) => {

@@ -112,7 +112,7 @@ export const auditMethods = methodTable<AuditStore>('audit')({
 export const operatorMethods = methodTable<Omit<OperatorWriter, 'as'>>('operator')({
   prisma: [
     'saveUser', 'deleteUser', 'endSessions', 'addLink', 'useLink', 'createToken', 'deleteToken', 'saveAlertRule',
-    'deleteAlertRule', 'acknowledgeAlert', 'renameCluster', 'archiveCluster', 'deleteCluster', 'saveSilence',
+    'saveTogether', 'deleteAlertRule', 'acknowledgeAlert', 'renameCluster', 'archiveCluster', 'deleteCluster', 'saveSilence',
     'deleteSilence', 'saveChannel', 'resealChannel', 'deleteChannel', 'recordChannelTest', 'setRetentionPolicy',
     'addIncidentNote', 'acceptRole', 'recordUnsealing', 'recordConnection',
   ],

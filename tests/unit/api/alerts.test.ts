@@ -305,6 +305,19 @@ describe('the alert rule endpoints', () => {
     expect(await requestError('changeAlertRule', { ...options, body: ruleOf({ name: 'FromFile' }) })).toEqual(expected)
     expect(await requestError('deleteAlertRule', options)).toEqual(expected)
   })
+
+  it('let a configured rule choose its channels, but change nothing else', async () => {
+    const channel = { name: 'chat', target: { kind: 'webhook', url: 'http://127.0.0.1:9/' } }
+    const { id } = await requestOk('createChannel', {}, { body: channel })
+    const params = { id: 'settings-FromFile' }
+    const body = ruleOf({ name: 'FromFile', channels: { remove: [id] } })
+    const matchers = async () => (await requestOk('channel', {}, { params: { id } })).matchers
+    expect(await requestError('changeAlertRule', { params, body: { ...body, enabled: false } })).toContain(403)
+    expect(await matchers()).toEqual([])
+    await requestOk('changeAlertRule', {}, { params, body })
+    expect(await matchers()).toEqual([{ name: 'alertname', op: '!=', value: 'FromFile' }])
+    await requestOk('deleteChannel', {}, { params: { id } })
+  })
 })
 
 describe('the backtest endpoint', () => {

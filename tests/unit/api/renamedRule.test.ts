@@ -1,59 +1,11 @@
 // @module-tag slow
 
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it } from 'vitest'
 import { compileMatchers } from '@/lib/contract/alerts/labelMatch'
-import { changeAlertRule } from '@/lib/api/alerts/alertRules'
-import { alertRuleInput, channelInput } from '@/lib/contract'
-import { systemClock } from '@/lib/core/clock'
-import { provideServerContext } from '@/lib/query/service/serverContext'
-import { openOperatorWriter } from '@/lib/store'
-import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
-import { openTemporaryStore } from './recordedStore'
-import { callRoute } from './routes'
+import { serving, target } from './servedRule'
 
-const target = { kind: 'webhook', url: 'http://127.0.0.1:9/', secret: 'sesame' }
-const rule = {
-  name: 'DB config',
-  measure: { kind: 'metric', metric: 'up', agg: 'last' },
-  comparison: '==',
-  thresholds: [{ severity: 'warning', value: 0 }],
-}
 const named = (op: string, value: string) => [{ name: 'alertname', op, value }]
 const silenceOf = (matchers: object[]) => ({ body: { matchers, author: 'ada', reason: 'Migration', endsAt: '+1h' } })
-const limitedEditor = { role: 'editor', name: 'bob', clusters: ['prod'], namespaces: null }
-
-async function serving(configured: readonly object[] = []) {
-  const record = await openTemporaryStore()
-  const operator = await openOperatorWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
-  const channels = configured.map((matchers) => channelInput.parse({ name: 'fixed', target, matchers }))
-  const withdraw = provideServerContext({
-    access: openToAll,
-    notify: { ...noChannels, settings: { ...noChannels.settings, channels } },
-    reader: record.reader,
-    operator,
-    version: '1.0.0',
-    startedAtMs: Date.now(),
-    settings: { databaseUrl: 'file:record.db', clusters: [] },
-  })
-  onTestFinished(async () => {
-    withdraw()
-    await operator.close()
-    await record.close()
-  })
-  const call = async (name, options) => (await callRoute(name, {}, options)).json()
-  const { id } = await call('createAlertRule', { body: rule })
-  const renameAsLimited = () =>
-    changeAlertRule(
-      { reader: record.reader, operator, nowMs: Date.now(), notify: noChannels, caller: limitedEditor },
-      { id, body: alertRuleInput.parse({ ...rule, name: 'Database' }) },
-    )
-  return {
-    call,
-    id,
-    renameAsLimited,
-    rename: (name: string) => call('changeAlertRule', { params: { id }, body: { ...rule, name } }),
-  }
-}
 
 it.each([
   ['=', 'DB config', 'DB (prod)'],
