@@ -9,11 +9,19 @@ interface TimeInputProps {
   readonly value: TimeField
   readonly onChange: (value: TimeField) => void
   readonly isInvalid?: boolean
+  readonly isRequired?: boolean
   readonly hasSeconds?: boolean
 }
 
 /** A date and time in the chosen zone. For a time that occurs twice, it offers both offsets. */
-export function TimeInput({ label, value, onChange, isInvalid = false, hasSeconds = true }: TimeInputProps) {
+export function TimeInput({
+  label,
+  value,
+  onChange,
+  isInvalid = false,
+  isRequired = false,
+  hasSeconds = true,
+}: TimeInputProps) {
   const occurrences = occurrencesOf(value.ms)
   return (
     <div className="time-input">
@@ -22,6 +30,7 @@ export function TimeInput({ label, value, onChange, isInvalid = false, hasSecond
         step={hasSeconds ? 1 : 60}
         // Without a limit, Chromium reserves room for a year of six digits.
         max="9999-12-31T23:59:59"
+        required={isRequired}
         aria-label={label}
         aria-invalid={isInvalid}
         value={value.text}

@@ -90,3 +90,6 @@ const titles: ReadonlyMap<string, string> = new Map(
 
 /** The plain title for `rule.name` or `alert.rule`. Any other rule than a built-in one has its name as its title. */
 export const ruleTitle = (name: string): string => titles.get(name) ?? name
+
+export const isBuiltInTitle = (name: string): boolean =>
+  [...titles.values()].some((title) => title.toLowerCase() === name.trim().toLowerCase())

@@ -129,7 +129,7 @@ describe('a channel', () => {
     expect(await form.getByLabel('Signing secret').inputValue()).toBe('')
     expect(await seriousFindings(page)).toEqual([])
     await page.reload()
-    await page.getByText('Reached').first().waitFor()
+    await page.getByText('Working').first().waitFor()
     expect(await page.content()).not.toContain('canary-signing-secret')
     const folder = path.dirname(product.databaseUrl.slice('file:'.length))
     const files = await Promise.all((await readdir(folder)).map((name) => readFile(path.join(folder, name), 'latin1')))

@@ -34,7 +34,8 @@ const open = (path: string) =>
 const site = (): Site => ({ page, api, open })
 const formOf = (label: string) => page.getByRole('form', { name: label, exact: true })
 const submitOf = (name: string) => page.getByRole('button', { name, exact: true }).and(page.locator('[type=submit]'))
-const textsIn = (form: Locator) => form.locator('input, textarea').evaluateAll((all) => all.map(({ value }) => value))
+const textsIn = (form: Locator) =>
+  form.locator('input:not([type=checkbox]), textarea').evaluateAll((all) => all.map(({ value }) => value))
 /** Both clicks arrive before the next render, as in a busy browser. */
 const clickTwice = (button: Locator) =>
   button.evaluate((element: HTMLElement) => {
@@ -330,23 +331,76 @@ it("alerts on a plain key through a channel that gets only that rule, and tests 
   await page.getByLabel('with the key').fill('/config/db')
   await matches.getByRole('link').waitFor()
   await page.getByRole('button', { name: 'Add a channel' }).click()
-  await fieldIn(formOf('Channel'), 'Name').fill('keys')
-  await fieldIn(formOf('Channel'), 'URL').fill(`${receiver.url}/wrong`)
+  const panel = page.getByRole('complementary', { name: 'Channel' })
+  await fieldIn(panel, 'Name').fill('keys')
+  await fieldIn(panel, 'URL').fill(`${receiver.url}/wrong`)
   await page.getByLabel('Allow a private address').check()
+  for (const [taken, fault] of [
+    ['etcdNoLeader', 'already exists'],
+    ['leader churn', 'already shown as'],
+  ]) {
+    await fieldIn(formOf('Rule'), 'Name').fill(taken)
+    await submitOf('Create and test').click()
+    await page.getByText(fault).waitFor()
+    expect((await api('channels')).items.map(({ name }) => name)).not.toContain('keys')
+  }
+  await fieldIn(formOf('Rule'), 'Name').fill('Named afterwards')
   await submitOf('Create and test').click()
-  await until('the first test', () => receiver.requests.length === 1)
+  await page.waitForURL((url) => !url.pathname.endsWith('/new'))
+  await page.getByRole('heading', { name: 'Named afterwards' }).waitFor()
+  await panel.getByText('Working').waitFor()
   await fieldIn(formOf('Channel'), 'URL').fill(`${receiver.url}/right`)
   await submitOf('Save rule').click()
   await page.getByText('changes of the channel first').waitFor()
   await submitOf('Save and test').click()
   await expect.poll(() => receiver.requests.map(({ path }) => path)).toEqual(['/wrong', '/right'])
-  await fieldIn(formOf('Rule'), 'Name').fill('Named afterwards')
-  await submitOf('Save rule').click()
-  await page.waitForURL((url) => !url.pathname.endsWith('/new'))
   const { name } = (await api('alert-rules')).items.find(({ measure }) => measure.where?.key === '/config/db')
   expect((await api('channels/keys')).matchers).toEqual([{ name: 'alertname', op: '=', value: name }])
   await etcd.etcdctl('put', '/config/db', 'b')
   await until('the alert', () => receiver.requests.slice(2).some(({ body }) => body.includes('/config/db')))
+})
+
+it.each([
+  ['Silence', 'alerts/silences?new={"alertname":"Other"}', 'Silence', { Reason: 'typo' }],
+  ['Channel', 'alerts/channels?channel=new', 'Create', { Name: 'typo', URL: 'http://127.0.0.1:1/' }],
+])('saves no %s for a mistyped cluster', async (label, path, button, fields) => {
+  await open(path)
+  const form = formOf(label)
+  for (const [name, text] of Object.entries(fields)) await fieldIn(form, name).fill(text)
+  await form.getByRole('button', { name: 'Add a label' }).click()
+  await form.getByLabel('Label', { exact: true }).last().fill('cluster')
+  const value = form.getByLabel('Value', { exact: true }).last()
+  await value.fill('porod')
+  await form.getByText('No cluster is named porod').waitFor()
+  const { route } = savingForms[label]
+  expect(await writesOf(route, () => submitOf(button).click())).toBe(0)
+  await value.fill(await clusterName())
+  const [answer] = await Promise.all([answerTo(route), submitOf(button).click()])
+  expect(answer.status()).toBe(200)
+})
+
+it('keeps a section open while its error is corrected', async () => {
+  await open('alerts/channels?channel=new')
+  const form = formOf('Channel')
+  await fieldIn(form, 'Name').fill('section')
+  await fieldIn(form, 'URL').fill('http://127.0.0.1:1/')
+  await form.getByText('Grouping and templates').click()
+  await fieldIn(form, 'Group interval').fill('5')
+  await submitOf('Create').click()
+  await form.getByText('It has no unit').waitFor()
+  await fieldIn(form, 'Group interval').fill('5m')
+  await fieldIn(form, 'Name').fill(' ')
+  await submitOf('Create').click()
+  await form.getByText('A name is required').waitFor()
+  expect(await fieldIn(form, 'Group interval').isVisible()).toBe(true)
+})
+
+it('does not rename a cluster to the name of the demo', async () => {
+  await open('settings/general')
+  await fieldIn(formOf('Rename'), 'New name').fill('demo')
+  await submitOf('Rename').click()
+  await page.getByText('reserved for the demo').waitFor()
+  expect(await clusterName()).not.toBe('demo')
 })
 
 it("keeps a webhook's stored headers until the form removes them", async () => {

@@ -12,6 +12,7 @@ import { WorkloadLink } from '@/app/_ui/WorkloadLink'
 import type { KeyName } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { ExportLinks } from '../compare/ExportLinks'
+import { AlertOnFilters } from '../history/filters/AlertOnFilters'
 import { ValueView } from '../value/ValueView'
 import { AbsentKey } from './AbsentKey'
 import { ChangesLink } from './BranchActions'
@@ -84,6 +85,7 @@ function PanelLinks({ cluster, name, branch, at }: { cluster: string; name: KeyN
           Changes under this prefix
         </ChangesLink>
       )}
+      <AlertOnFilters cluster={cluster} where={name.key === undefined ? null : { key: name.key }} />
       <ExportLinks cluster={cluster} what={name} at={at} />
     </>
   )

@@ -50,7 +50,7 @@ async function sendOnlyChurn(page: Page, screenshot?: Screenshot): Promise<void>
     await select('Alert on this')
     await select('Add a channel')
     const form = page.getByRole('complementary', { name: 'Channel' })
-    await form.getByLabel(label('Receives')).getByText(label('only this rule')).waitFor()
+    await form.getByLabel(label('Receives')).getByText(label('selected rules')).waitFor()
     await form.getByRole('textbox', { name: label('Name'), exact: true }).fill('on call')
     await form.getByLabel('URL').fill(receiver.url)
     await form.getByLabel(label('Allow a private address')).check()

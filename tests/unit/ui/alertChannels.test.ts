@@ -15,6 +15,7 @@ import {
   parseIntervalMs,
 } from '@/app/_screens/alerts/channels/channelDraft'
 import { channelsSummary } from '@/app/_screens/alerts/channels/channelsSummary'
+import { mistypedCluster } from '@/app/_screens/alerts/mistypedCluster'
 import { silencedCountText, silenceTimeText } from '@/app/_screens/alerts/silences/silenceColumns'
 import {
   bodyOf as bodyOfSilence,
@@ -26,8 +27,8 @@ import {
   silenceScopes,
 } from '@/app/_screens/alerts/silences/silenceDraft'
 import { errorForField } from '@/app/_ui/FormParts'
-import { compileMatchers } from '@/lib/contract/alerts/labelMatch'
 import { type Channel, channelInput, type Silence, silenceInput } from '@/lib/contract'
+import { compileMatchers } from '@/lib/contract/alerts/labelMatch'
 
 const nowMs = Date.parse('2026-11-28T12:00:00.000Z')
 
@@ -115,7 +116,7 @@ describe('the channel form', () => {
 
 describe('a channel in the list', () => {
   it.each<[string, Channel, string, string]>([
-    ['reached', channel(), 'Reached', ''],
+    ['reached', channel(), 'Working', ''],
     ['not used', channel({}, { state: 'unknown', lastSentAt: null }), 'Not used yet', ''],
     ['off', channel({ enabled: false }, { state: 'failing' }), 'Off', ''],
     [
@@ -260,4 +261,14 @@ describe('a silence', () => {
     expect(silencedCountText(0)).toBe('none')
     expect(silencedCountText(1)).toBe('1 alert now')
   })
+})
+
+it.each([
+  ['=', 'prod', null],
+  ['=', 'porod', 'No cluster is named porod. The clusters are prod, staging.'],
+  ['!~', 'prod|stagign', 'No cluster is named stagign. The clusters are prod, staging.'],
+  ['=~', 'pr.*', null],
+  ['=~', 'po.*', 'No cluster matches this pattern.'],
+])('checks the matcher cluster %s %s', (op, value, fault) => {
+  expect(mistypedCluster({ name: 'cluster', op, value }, ['prod', 'staging'], { compileMatchers })).toBe(fault)
 })

@@ -37,10 +37,12 @@ it.each([
     'all alerts of every enabled rule, if they match cluster="prod".',
   ],
   [
-    { matchers: [{ name: 'alertname', op: '=', value: 'etcdUnexplainedLeaderChurn' }] },
+    { rules: { mode: 'only', names: ['etcdUnexplainedLeaderChurn'] } },
     'critical alerts of the rule “Leader churn” on all clusters, and no other alerts.',
   ],
   [{ matchers: [{ name: 'alertname', op: '!=', value: 'etcdAlarm' }] }, 'every enabled rule, if they match'],
+  [{ rules: { mode: 'except', names: ['a', 'b'] } }, 'every enabled rule except the rules “a” and “b”'],
+  [{ rules: { mode: 'only', names: [] } }, 'receives nothing'],
   [{ enabled: false }, 'receives nothing'],
 ])('says what a channel with %j receives', (settings, text) => {
   expect(receivesText({ ...newChannel, ...settings })).toContain(text)

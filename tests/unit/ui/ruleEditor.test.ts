@@ -1,17 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { ApiProblem } from '@/app/_client/apiProblem'
+import { channelLimits } from '@/app/_screens/alerts/channels/channelLimits'
 import { defaultName } from '@/app/_screens/alerts/rules/defaultName'
 import { newRule, newRuleFrom, suggestedThreshold } from '@/app/_screens/alerts/rules/draft'
-import { matchingChannels } from '@/app/_screens/alerts/rules/matchingChannels'
 import { defaultLookback, lookbackSpan } from '@/app/_screens/alerts/rules/prepareBacktest'
 import { kindConditions, needsKubernetes, stateCondition, templates } from '@/app/_screens/alerts/rules/templates'
 import { errorForField } from '@/app/_ui/FormParts'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
-import { alertRuleInput, alertState, type Channel } from '@/lib/contract'
-
-const channel = (name: string, more: Partial<Channel> = {}) =>
-  ({ name, enabled: true, minSeverity: 'warning', matchers: [], ...more }) as unknown as Channel
+import { alertRuleInput, alertState } from '@/lib/contract'
+import { compileMatchers } from '@/lib/contract/alerts/labelMatch'
 
 describe('the rule editor', () => {
   it.each([null, 'leader-changes', 'constructor'])('starts with leader churn for the template ID %s', (id) => {
@@ -89,19 +87,25 @@ describe('the rule editor', () => {
     )
   })
 
-  it('lists the channels that would be notified', () => {
-    const channels = [
-      channel('#ops'),
-      channel('off', { enabled: false }),
-      channel('pager', { minSeverity: 'critical' }),
-      channel('shop', { matchers: [{ name: 'cluster', op: '=', value: 'shop' }] }),
-      channel('by member', { matchers: [{ name: 'member', op: '=', value: 'etcd-1' }] }),
-    ]
-    expect(
-      matchingChannels({ ...newRule, name: 'x', thresholds: newRule.thresholds.slice(0, 1) }, channels, 'prod').map(
-        ({ name }) => name,
-      ),
-    ).toEqual(['#ops', 'by member'])
+  const only = (name: string, op: string, value: string) => ({ matchers: [{ name, op, value }] })
+  it.each([
+    [{}, {}, false, ''],
+    [{ minSeverity: 'critical' }, {}, false, 'only critical'],
+    [{ minSeverity: 'critical' }, { thresholds: newRule.thresholds.slice(0, 1) }, true, 'only critical'],
+    [only('cluster', '=', 'shop'), {}, false, 'only cluster="shop"'],
+    [only('cluster', '=', 'shop'), { clusters: ['prod'] }, true, 'only cluster="shop"'],
+    [only('cluster', '=~', 'pr.*'), { clusters: ['prod'] }, false, ''],
+    [only('member', '=', 'etcd-1'), {}, false, 'only member="etcd-1"'],
+    [only('team', '!=', 'a'), { labels: { team: 'a' } }, true, 'only team!="a"'],
+    [only('severity', '=', 'info'), {}, true, 'only severity="info"'],
+    [only('alertname', '=~', 'etcd.*'), {}, true, 'only alertname=~"etcd.*"'],
+    [only('alertname', '=~', 'etcd.*'), { name: 'etcdMine' }, false, ''],
+  ])('says how a channel with %j limits a rule with %j', (filters, rule, excludesAll, text) => {
+    const channel = { minSeverity: 'warning', matchers: [], ...filters }
+    expect(channelLimits(channel, { ...newRule, name: 'x', ...rule }, { compileMatchers })).toEqual({
+      excludesAll,
+      text,
+    })
   })
 
   it('limits the backtest to the recorded history', () => {

@@ -15,6 +15,7 @@ import type { Channel } from '@/lib/contract'
 import { ChannelSide } from './ChannelSide'
 import { channelColumns } from './channelColumns'
 import { channelsSummary } from './channelsSummary'
+import { useChannelTest } from './TestButton'
 import '../alerts.css'
 
 const none: readonly Channel[] = []
@@ -23,6 +24,7 @@ export function ChannelsScreen() {
   const { nowMs } = useRange()
   const query = useApiItems('channels', {})
   const [open, setOpen] = useUrlParam('channel')
+  const test = useChannelTest()
   const mayAdd = useDenialReason('createChannel') === null
   const channels = query.data ?? none
   const columns = useMemo(() => channelColumns(nowMs).filter(({ id }) => mayAdd || id !== 'test'), [nowMs, mayAdd])
@@ -35,7 +37,9 @@ export function ChannelsScreen() {
       action: mayAdd ? { label: 'New channel', onAct: () => setOpen('new') } : undefined,
     },
   })
-  const side = open !== null && <ChannelSide id={open} onOpen={(id) => setOpen(id, id === null ? 'push' : 'replace')} />
+  const side = open !== null && (
+    <ChannelSide id={open} test={test} onOpen={(id) => setOpen(id, id === null ? 'push' : 'replace')} />
+  )
   return (
     <WithSide side={side} wide>
       <Headline {...channelsSummary(query.data)} />

@@ -1,4 +1,5 @@
 import { FormField, FormGroup } from '@/app/_ui/FormParts'
+import { MoreFields } from '@/app/_ui/form/MoreFields'
 import { Select } from '@/app/_ui/Select'
 import { TextField } from '@/app/_ui/TextField'
 import type { ChannelField } from '@/lib/contract'
@@ -49,22 +50,22 @@ export function TargetFields({ draft, change, stored, errorOf }: TargetFieldsPro
         .filter((field) => !optional.includes(field))
         .map(inputOf)}
       {optional.length > 0 && (
-        <details className="form-more" open={optional.some(needsAttention) || undefined}>
-          <summary>More settings for {channelKindLabel(kind)}</summary>
-          <div className="form">
-            {optional.map(inputOf)}
-            {stored.includes('headers') && (
-              <label className="form-check">
-                <input
-                  type="checkbox"
-                  checked={draft.removesHeaders}
-                  onChange={(event) => change({ removesHeaders: event.target.checked })}
-                />
-                Remove the stored headers
-              </label>
-            )}
-          </div>
-        </details>
+        <MoreFields
+          title={`More settings for ${channelKindLabel(kind)}`}
+          needsAttention={optional.some(needsAttention)}
+        >
+          {optional.map(inputOf)}
+          {stored.includes('headers') && (
+            <label className="form-check">
+              <input
+                type="checkbox"
+                checked={draft.removesHeaders}
+                onChange={(event) => change({ removesHeaders: event.target.checked })}
+              />
+              Remove the stored headers
+            </label>
+          )}
+        </MoreFields>
       )}
     </>
   )

@@ -2,15 +2,16 @@ import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Channel } from '@/lib/contract'
-import { ruleTitle } from '@/lib/format/ruleTitle'
+import { splitMatchers } from '@/lib/contract/plain'
 import { matchersText } from '../silences/silenceDraft'
-import { channelKindLabel, destinationText, onlyRuleOf } from './channelDraft'
+import { channelKindLabel, destinationText } from './channelDraft'
+import { rulesText } from './receivesText'
 import { RowTestButton } from './TestButton'
 
 const states: Readonly<Record<string, { readonly label: string; readonly tone: StatusTone; readonly rank: number }>> = {
   failing: { label: 'Failing', tone: 'critical', rank: 0 },
   unknown: { label: 'Not used yet', tone: 'unknown', rank: 1 },
-  ok: { label: 'Reached', tone: 'ok', rank: 2 },
+  ok: { label: 'Working', tone: 'ok', rank: 2 },
   off: { label: 'Off', tone: 'unknown', rank: 3 },
 }
 
@@ -53,7 +54,7 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
           <span title={destinationText(channel)}>
             {destinationText(channel) || channelKindLabel(channel.target.kind)}
           </span>
-          <small>{channelFilterText(channel)}</small>
+          <small title={channelFilterText(channel)}>{channelFilterText(channel)}</small>
         </div>
       ),
       narrow: 'off',
@@ -77,11 +78,13 @@ export function channelColumns(nowMs: number): readonly Column<Channel>[] {
 
 /** Summarizes which alerts a channel receives: "critical only, quiet hours". */
 export function channelFilterText({ minSeverity, matchers, quietHours }: Channel): string {
-  const rule = onlyRuleOf({ matchers })
-  const parts = rule === null ? [] : [`only ${ruleTitle(rule)}`]
+  const { rules, others } = splitMatchers(matchers)
+  if (rules.mode === 'only' && rules.names.length === 0) return 'no rules'
+  const parts =
+    rules.names.length === 0 ? [] : [`${rules.mode === 'only' ? 'only' : 'all but'} ${rulesText(rules.names)}`]
   if (matchers.length === 0 || minSeverity !== 'info')
     parts.push(minSeverity === 'critical' ? 'critical only' : minSeverity === 'info' ? 'everything' : 'warning and up')
-  if (rule === null && matchers.length > 0) parts.push(`only ${matchersText(matchers)}`)
+  if (others.length > 0) parts.push(`only ${matchersText(others)}`)
   if (quietHours.length > 0) parts.push('quiet hours')
   return parts.join(', ')
 }

@@ -1,6 +1,6 @@
 import type { Input } from '@/app/_client/api'
 import type { Channel, ChannelField, ChannelInput, ChannelKind, LabelMatcher, Severity } from '@/lib/contract'
-import { channelKinds, fieldsOf } from '@/lib/contract/plain'
+import { allRules, channelKinds, fieldsOf, joinMatchers, type RuleSelection, splitMatchers } from '@/lib/contract/plain'
 import { readDuration } from '@/lib/core/parse/quantity'
 import { dayMs } from '@/lib/core/time/lengths'
 
@@ -16,6 +16,8 @@ export interface ChannelDraft {
   readonly removesHeaders: boolean
   readonly allowPrivateAddress: boolean
   readonly minSeverity: Severity
+  readonly rules: RuleSelection
+  /** The matchers besides the list of rules. */
   readonly matchers: readonly LabelMatcher[]
   readonly groupBy: string
   readonly groupWait: string
@@ -41,6 +43,7 @@ export const newChannel: ChannelDraft = {
   removesHeaders: false,
   allowPrivateAddress: false,
   minSeverity: 'warning',
+  rules: allRules,
   matchers: [],
   groupBy: '',
   groupWait: '0 s',
@@ -55,23 +58,14 @@ export const newChannel: ChannelDraft = {
   updatedAt: null,
 }
 
-type ChannelFilter = Pick<ChannelDraft, 'minSeverity' | 'matchers'>
-
-/** Accepts the alerts of one rule at any severity, or with null, what a new channel accepts. */
-export function filterForRule(name: string | null): ChannelFilter {
-  if (name === null) return { minSeverity: newChannel.minSeverity, matchers: [] }
-  return { minSeverity: 'info', matchers: [{ name: 'alertname', op: '=', value: name }] }
-}
-
-/** The name of the one rule that a channel is limited to, if that is its only matcher. */
-export function onlyRuleOf({ matchers: [first, ...others] }: Pick<ChannelDraft, 'matchers'>): string | null {
-  return first?.name === 'alertname' && first.op === '=' && others.length === 0 ? first.value : null
-}
+/** A channel that is added from a rule starts with only that rule, at any severity. The server adds the rule's name. */
+export const newChannelOfRule: ChannelDraft = { ...newChannel, minSeverity: 'info', rules: { mode: 'only', names: [] } }
 
 export const newQuietHours: QuietHours = { days: [], from: '22:00', to: '07:00', timeZone: 'UTC', exceptCritical: true }
 
 export function draftOf(channel: Channel): ChannelDraft {
   const { kind, ...target } = channel.target
+  const { rules, others } = splitMatchers(channel.matchers)
   const texts = Object.entries(target).map(([name, value]) => [
     name,
     Array.isArray(value) ? value.join(', ') : String(value),
@@ -84,7 +78,8 @@ export function draftOf(channel: Channel): ChannelDraft {
     removesHeaders: false,
     allowPrivateAddress: channel.allowPrivateAddress ?? false,
     minSeverity: channel.minSeverity,
-    matchers: channel.matchers,
+    rules,
+    matchers: others,
     groupBy: channel.groupBy.join(', '),
     groupWait: formatInterval(channel.groupWaitMs),
     groupInterval: formatInterval(channel.groupIntervalMs),
@@ -108,7 +103,10 @@ export function bodyOf(draft: ChannelDraft): Input<'createChannel'>['body'] {
     target: targetOf(draft),
     allowPrivateAddress: draft.allowPrivateAddress || undefined,
     minSeverity: draft.minSeverity,
-    matchers: draft.matchers.filter(({ name, value }) => name !== '' || value !== ''),
+    matchers: joinMatchers(
+      draft.rules,
+      draft.matchers.filter(({ name, value }) => name !== '' || value !== ''),
+    ),
     groupBy: listOf(draft.groupBy),
     groupWaitMs: parseIntervalMs(draft.groupWait) ?? draft.groupWait,
     groupIntervalMs: parseIntervalMs(draft.groupInterval) ?? draft.groupInterval,

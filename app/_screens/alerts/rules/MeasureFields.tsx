@@ -116,7 +116,7 @@ function MetricFields({ cluster, measure, set }: { cluster: string; measure: Mea
       />
       {measure.across !== 'each' && measure.by !== undefined && `by ${measure.by.join(', ')}`}
       <div className="basis-full">
-        <MatcherFields matchers={measure.where} invalidField={null} onChange={(where) => set({ ...measure, where })} />
+        <MatcherFields matchers={measure.where} errorOf={() => null} onChange={(where) => set({ ...measure, where })} />
       </div>
     </>
   )

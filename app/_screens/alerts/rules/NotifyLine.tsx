@@ -1,46 +1,63 @@
 'use client'
 
 import { useDenialReason } from '@/app/_client/session'
-import { useApiItems } from '@/app/_client/useApi'
-import { Button } from '@/app/_ui/Button'
-import type { AlertRuleInput } from '@/lib/contract'
-import { matchingChannels } from './matchingChannels'
+import { Button, IconButton } from '@/app/_ui/Button'
+import { type Channel, selects, splitMatchers } from '@/lib/contract/plain'
+import { channelLimits, type RoutedRule } from '../channels/channelLimits'
+import { Tick } from '../channels/Tick'
+import { useMatching } from '../useMatching'
+import type { ChannelChoices } from './ruleFormDraft'
 
 interface NotifyLineProps {
-  readonly cluster: string
-  readonly draft: AlertRuleInput
-  /** Opens the form of the channel with this ID, or an empty form for `new`. */
-  readonly onOpenChannel: (id: string) => void
+  readonly channels: readonly Channel[]
+  readonly rule: RoutedRule
+  /** Channels have this name until the rule is saved. */
+  readonly savedName: string | undefined
+  readonly choices: ChannelChoices
+  readonly change: (part: Partial<ChannelChoices>) => void
+  readonly onOpen: (id: string) => void
+  readonly onAdd: () => void
 }
 
-/** Shows the channels whose filters match the rule's alerts. A rule does not name its channels. */
-export function NotifyLine({ cluster, draft, onOpenChannel }: NotifyLineProps) {
-  const mayAdd = useDenialReason('createChannel') === null
-  const { data: channels } = useApiItems('channels', {}, { enabled: useDenialReason('channels') === null })
-  if (channels === undefined) return null
-  const matching = matchingChannels(draft, channels, cluster)
+/** Lists all channels, and ticks those that will receive the rule once it is saved. */
+export function NotifyLine({ channels, rule, savedName = rule.name, choices, change, onOpen, onAdd }: NotifyLineProps) {
+  const mayEdit = useDenialReason('changeChannel') === null
+  const matching = useMatching()
+  const { ticks, newChannel } = choices
   return (
-    <div className="rule-line">
+    <fieldset className="rule-line">
+      <legend className="visually-hidden">Channels</legend>
       and notify
-      {matching.length === 0 && <b>no channel</b>}
-      {matching.map(({ id, name, health }) => (
-        <Button
-          key={id}
-          className="max-w-full"
-          tone={health.state === 'failing' ? 'danger' : 'plain'}
-          onClick={() => onOpenChannel(id)}
-        >
-          <bdi className="truncate" title={name}>
-            {name}
-          </bdi>
-          {health.state === 'failing' && ' (failing)'}
-        </Button>
-      ))}
-      {mayAdd && (
-        <Button icon="plus" onClick={() => onOpenChannel('new')}>
+      {channels.length === 0 && newChannel === null && <b>no channel</b>}
+      {matching &&
+        channels.map(({ id, name, enabled, readOnly, health, minSeverity, matchers }) => {
+          const { rules, others } = splitMatchers(
+            matchers.map((one) => matching.renamedMatcher(one, savedName, rule.name)),
+          )
+          const notes = [!enabled ? 'disabled' : health.state === 'failing' && 'failing', readOnly && 'config file']
+          const choose = (isSelected: boolean) =>
+            change({ ticks: [...ticks.filter((tick) => tick.id !== id), { id, isSelected }] })
+          return (
+            <span key={id} className="rule-channel">
+              <Tick
+                label={name}
+                note={notes.filter(Boolean).join(', ')}
+                isSelected={ticks.find((tick) => tick.id === id)?.isSelected ?? selects(rules, rule.name)}
+                limits={channelLimits({ minSeverity, matchers: others }, rule, matching)}
+                onChange={mayEdit && !readOnly ? choose : undefined}
+              />
+              <IconButton icon="settings" label={`Open the channel ${name}`} onClick={() => onOpen(id)} />
+            </span>
+          )
+        })}
+      {newChannel !== null && (
+        <Tick label={newChannel.name || 'New channel'} note="not saved yet" isSelected limits={undefined} />
+      )}
+      {mayEdit && (
+        <Button icon="plus" onClick={onAdd}>
           Add a channel
         </Button>
       )}
-    </div>
+    </fieldset>
   )
 }

@@ -1,10 +1,13 @@
 'use client'
 
 import { useQueryClient } from '@tanstack/react-query'
-import { useDeferredValue, useRef, useState } from 'react'
+import { useDeferredValue, useMemo, useRef, useState } from 'react'
 import { request } from '@/app/_client/api'
+import { ApiProblem } from '@/app/_client/apiProblem'
 import { goTo } from '@/app/_client/navigation'
 import { useDenialReason } from '@/app/_client/session'
+import { useApiItems } from '@/app/_client/useApi'
+import { useUrlParam } from '@/app/_client/useUrlState'
 import { write } from '@/app/_client/write'
 import { Button } from '@/app/_ui/Button'
 import { ConfirmButton } from '@/app/_ui/ConfirmButton'
@@ -15,17 +18,20 @@ import { Panel } from '@/app/_ui/Panel'
 import { WithSide } from '@/app/_ui/SidePanel'
 import type { AlertRule, AlertRuleInput } from '@/lib/contract'
 import { alertsHref, ruleHref } from '@/lib/contract/plain'
-import { ruleTitle } from '@/lib/format/ruleTitle'
+import { isBuiltInTitle, ruleTitle } from '@/lib/format/ruleTitle'
 import { ChannelSide } from '../channels/ChannelSide'
+import { newChannelOfRule } from '../channels/channelDraft'
+import { useChannelTest } from '../channels/TestButton'
 import { RunbookPanel } from '../RunbookPanel'
 import { BacktestPanel } from './BacktestPanel'
 import { DetailFields, NameField } from './DetailFields'
 import { defaultName } from './defaultName'
 import { draftOf } from './draft'
-import { followName } from './followName'
 import { MatchingChanges } from './MatchingChanges'
 import { MeasureFields } from './MeasureFields'
+import { NewChannelPanel } from './NewChannelPanel'
 import { NotifyLine } from './NotifyLine'
+import { channelsBodyOf, type RuleFormDraft, ruleIn, withoutChoices } from './ruleFormDraft'
 import { measureText, thresholdsText } from './ruleText'
 import { TemplatePicker } from './TemplatePicker'
 import { ThresholdFields } from './ThresholdFields'
@@ -40,6 +46,15 @@ interface RuleEditorProps {
   readonly startsBrief: boolean
 }
 
+const formDraftOf = (rule: AlertRule) => withoutChoices(draftOf(rule))
+
+/** Lists could not tell the two rules apart. The API accepts such a name, because rule files in use have them. */
+function rejectBuiltInTitle(name: string): void {
+  if (!isBuiltInTitle(name)) return
+  const detail = `A built-in rule is already shown as “${name.trim()}”. Choose another name.`
+  throw new ApiProblem({ status: 400, code: 'BAD_REQUEST', parameter: 'name', detail })
+}
+
 /** Edits a rule, with a backtest of the draft below the condition. */
 export function RuleEditor({ cluster, rule, original, otherNames, startsBrief }: RuleEditorProps) {
   const client = useQueryClient()
@@ -52,21 +67,38 @@ export function RuleEditor({ cluster, rule, original, otherNames, startsBrief }:
     if (href !== null && window.location.pathname === path) goTo(href, { replace: true })
   }
   const isChannelUnsaved = useRef(false)
-  const addedChannels = useRef(new Map<string, string>())
-  const form = useDraftForm<AlertRuleInput, AlertRule>({
-    initial: original,
-    stored: rule === null ? undefined : () => request('alertRule', { id: rule.id }).then(draftOf),
+  // Channels open in a side panel, because navigating to them would discard the draft.
+  const [channelId, setChannelId] = useState(useUrlParam('channel')[0])
+  const { data: channels } = useApiItems('channels', {}, { enabled: useDenialReason('channels') === null })
+  const test = useChannelTest()
+  const createdName = useRef<string | undefined>(undefined)
+  const form = useDraftForm<RuleFormDraft, AlertRule>({
+    initial: withoutChoices(original),
+    stored: rule === null ? undefined : () => request('alertRule', { id: rule.id }).then(formDraftOf),
     async send(one) {
       if (isChannelUnsaved.current) throw new Error('Save or discard the changes of the channel first.')
-      const body = withName(one)
-      if (rule !== null) return write('changeAlertRule', { id: rule.id, body })
-      await followName(addedChannels.current, body.name.trim())
-      return write('createAlertRule', { body })
+      // The tick of a channel that has been deleted since can no longer be taken back.
+      const ticks = one.ticks.filter((tick) => channels?.some(({ id }) => id === tick.id))
+      const body = { ...withName(ruleIn(one)), channels: channelsBodyOf({ ...one, ticks }) }
+      if (body.name !== rule?.name) rejectBuiltInTitle(body.name)
+      createdName.current = one.newChannel?.name.trim()
+      return rule === null ? write('createAlertRule', { body }) : write('changeAlertRule', { id: rule.id, body })
     },
-    draftOf,
-    onSaved: ({ id }) => refreshAndLeave(rule === null ? ruleHref(cluster, id) : null),
+    draftOf: formDraftOf,
+    async onSaved({ id }) {
+      const name = createdName.current
+      const created = name && (await request('channels', {})).items.find((one) => one.name === name)?.id
+      if (created) {
+        setChannelId(created)
+        test.mutate(created)
+      }
+      const search = created ? `?${new URLSearchParams({ channel: created })}` : ''
+      await refreshAndLeave(rule === null ? ruleHref(cluster, id) + search : null)
+    },
   })
-  const { draft, change, errorOf } = form
+  const { change, errorOf } = form
+  const { newChannel } = form.draft
+  const draft = useMemo(() => ruleIn(form.draft), [form.draft])
   // The backtest uses a deferred draft, so that typing stays responsive.
   const deferredDraft = useDeferredValue(draft)
   const [unit, setUnit] = useState(rule?.unit ?? (draft.measure.kind === 'metric' ? 'seconds' : 'count'))
@@ -76,101 +108,105 @@ export function RuleEditor({ cluster, rule, original, otherNames, startsBrief }:
   const [isBrief, setBrief] = useState(startsBrief)
   const fieldProps = { draft, change, readOnly, errorOf }
   const named = withName(draft)
-  // Channels open in a side panel, because navigating to them would discard the draft.
-  const [channelId, setChannelId] = useState<string | null>(null)
-  const openChannel = (id: string | null) => {
-    if (channelId === 'new' && id !== null) addedChannels.current.set(id, named.name)
-    setChannelId(id)
+  const addChannel = () => {
+    setChannelId(null)
+    change({ newChannel: newChannel ?? newChannelOfRule })
   }
+  const newChannelPanel = newChannel !== null && channelId === null && (
+    <NewChannelPanel form={form} draft={newChannel} ownRule={{ ...named, savedName: rule?.name }} />
+  )
   return (
     <WithSide
       side={
         channelId !== null && (
-          <ChannelSide
-            id={channelId}
-            onOpen={openChannel}
-            isUnsaved={isChannelUnsaved}
-            rule={rule?.name ?? named.name}
-          />
+          <ChannelSide id={channelId} onOpen={setChannelId} test={test} isUnsaved={isChannelUnsaved} />
         )
       }
       wide
     >
       <Form form={form} label="Rule" className="stack">
-        {rule === null && !readOnly && !isBrief && <TemplatePicker {...fieldProps} cluster={cluster} />}
-        <Panel
-          title="Condition"
-          note={readOnly ? (denialReason ?? 'Defined in the configuration file') : undefined}
-          flush
-        >
-          {rule?.error && <p className="rule-problem">{rule.error}</p>}
-          <fieldset className="rule-sentence" disabled={readOnly}>
-            <legend className="visually-hidden">When the rule fires</legend>
-            {isBrief ? (
-              <>
-                <div className="max-w-md">
-                  <NameField {...fieldProps} placeholder={named.name} />
-                </div>
-                <p className="mid wrap-anywhere">
-                  Watch <b>{measureText(draft.measure, '')}</b>
-                  {draft.measure.kind !== 'changes' && `, fire at ${thresholdsText({ ...draft, unit })}`}
-                </p>
-              </>
-            ) : (
-              <>
-                <MeasureFields cluster={cluster} expressionError={expressionError} {...fieldProps} />
-                <ThresholdFields unit={unit} {...fieldProps} />
-                {errorOf('thresholds') !== null && <FieldError>{errorOf('thresholds')}</FieldError>}
-              </>
+        <WithSide side={newChannelPanel} wide>
+          {rule === null && !readOnly && !isBrief && <TemplatePicker {...fieldProps} cluster={cluster} />}
+          <Panel
+            title="Condition"
+            note={readOnly ? (denialReason ?? 'Defined in the configuration file') : undefined}
+            flush
+          >
+            {rule?.error && <p className="rule-problem">{rule.error}</p>}
+            <div className="rule-sentence">
+              <fieldset className="rule-condition" disabled={readOnly}>
+                <legend className="visually-hidden">When the rule fires</legend>
+                {isBrief ? (
+                  <>
+                    <div className="max-w-md">
+                      <NameField {...fieldProps} placeholder={named.name} />
+                    </div>
+                    <p className="mid wrap-anywhere">
+                      Watch <b>{measureText(draft.measure, '')}</b>
+                      {draft.measure.kind !== 'changes' && `, fire at ${thresholdsText({ ...draft, unit })}`}
+                    </p>
+                  </>
+                ) : (
+                  <>
+                    <MeasureFields cluster={cluster} expressionError={expressionError} {...fieldProps} />
+                    <ThresholdFields unit={unit} {...fieldProps} />
+                    {errorOf('thresholds') !== null && <FieldError>{errorOf('thresholds')}</FieldError>}
+                  </>
+                )}
+              </fieldset>
+              {channels !== undefined && (
+                <NotifyLine
+                  channels={channels}
+                  rule={named}
+                  savedName={rule?.name}
+                  choices={form.draft}
+                  change={change}
+                  onOpen={setChannelId}
+                  onAdd={addChannel}
+                />
+              )}
+            </div>
+            {deferredDraft.measure.kind === 'changes' && (
+              <MatchingChanges cluster={cluster} where={deferredDraft.measure.where} />
             )}
-            <NotifyLine
+            <BacktestPanel
               cluster={cluster}
-              draft={named}
-              onOpenChannel={(id) => {
-                // A new channel selects the rule by its name, which must not follow the condition any longer.
-                if (id === 'new' && draft.name !== named.name) change({ name: named.name })
-                setChannelId(id)
-              }}
-            />
-          </fieldset>
-          {deferredDraft.measure.kind === 'changes' && (
-            <MatchingChanges cluster={cluster} where={deferredDraft.measure.where} />
-          )}
-          <BacktestPanel
-            cluster={cluster}
-            rule={deferredDraft}
-            unit={unit}
-            isBrief={isBrief}
-            onUnit={setUnit}
-            onExpressionError={setExpressionError}
-            onThreshold={
-              readOnly
-                ? null
-                : (index, value) =>
-                    change({ thresholds: draft.thresholds.map((one, at) => (at === index ? { ...one, value } : one)) })
-            }
-          />
-        </Panel>
-        {!isBrief && <DetailFields {...fieldProps} namePlaceholder={named.name} savedName={rule?.name} />}
-        {rule?.runbook && <RunbookPanel runbook={rule.runbook} />}
-        <div className="panel form-bar">
-          <FormStatus form={form} />
-          {rule !== null && !readOnly && (rule.source !== 'builtin' || rule.modified) && (
-            <ConfirmButton
-              label={rule.source === 'builtin' ? 'Reset to default' : 'Delete'}
-              question={`${rule.source === 'builtin' ? 'Reset' : 'Delete'} the rule ${ruleTitle(rule.name)}?`}
-              action={() =>
-                write('deleteAlertRule', { id: rule.id }).then(() => refreshAndLeave(alertsHref(cluster, 'rules')))
+              rule={deferredDraft}
+              unit={unit}
+              isBrief={isBrief}
+              onUnit={setUnit}
+              onExpressionError={setExpressionError}
+              onThreshold={
+                readOnly
+                  ? null
+                  : (index, value) =>
+                      change({
+                        thresholds: draft.thresholds.map((one, at) => (at === index ? { ...one, value } : one)),
+                      })
               }
-            >
-              {rule.source === 'builtin' ? 'Your edits are lost.' : 'Its open alerts are closed.'}
-            </ConfirmButton>
-          )}
-          {isBrief ? <Button onClick={() => setBrief(false)}>More options</Button> : <DiscardButton form={form} />}
-          <SubmitButton form={form} disabled={readOnly}>
-            Save rule
-          </SubmitButton>
-        </div>
+            />
+          </Panel>
+          {!isBrief && <DetailFields {...fieldProps} namePlaceholder={named.name} savedName={rule?.name} />}
+          {rule?.runbook && <RunbookPanel runbook={rule.runbook} />}
+          <div className="panel form-bar">
+            <FormStatus form={form} />
+            {rule !== null && !readOnly && (rule.source !== 'builtin' || rule.modified) && (
+              <ConfirmButton
+                label={rule.source === 'builtin' ? 'Reset to default' : 'Delete'}
+                question={`${rule.source === 'builtin' ? 'Reset' : 'Delete'} the rule ${ruleTitle(rule.name)}?`}
+                action={() =>
+                  write('deleteAlertRule', { id: rule.id }).then(() => refreshAndLeave(alertsHref(cluster, 'rules')))
+                }
+              >
+                {rule.source === 'builtin' ? 'Your edits are lost.' : 'Its open alerts are closed.'}
+              </ConfirmButton>
+            )}
+            {isBrief ? <Button onClick={() => setBrief(false)}>More options</Button> : <DiscardButton form={form} />}
+            <SubmitButton form={form} disabled={readOnly && channelsBodyOf(form.draft) === undefined}>
+              Save rule
+            </SubmitButton>
+          </div>
+        </WithSide>
       </Form>
     </WithSide>
   )

@@ -3,7 +3,6 @@
 import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { request } from '@/app/_client/api'
-import { ApiProblem } from '@/app/_client/apiProblem'
 import { serverNowMs } from '@/app/_client/serverClock'
 import { useDenialReason, useSession } from '@/app/_client/session'
 import { writeParams } from '@/app/_client/useUrlState'
@@ -55,7 +54,6 @@ export function SilenceForm({ cluster, silence, labels, onClose }: SilenceFormPr
     onSaved: () => done().then(() => writeParams({ show: null }, 'replace')),
   })
   const { draft, change, errorOf } = form
-  const problem = form.error instanceof ApiProblem ? form.error : null
   const isRunning =
     silence !== null && !isExpired && (silence.state === 'active' || Date.parse(silence.startsAt) <= serverNowMs())
   const { schedule = [] } = draft
@@ -107,11 +105,7 @@ export function SilenceForm({ cluster, silence, labels, onClose }: SilenceFormPr
           hint="All labels must match. A pattern must match the entire value."
           error={errorOf('matchers')}
         >
-          <MatcherFields
-            matchers={draft.matchers}
-            invalidField={problem?.parameter ?? null}
-            onChange={(matchers) => change({ matchers })}
-          />
+          <MatcherFields matchers={draft.matchers} errorOf={errorOf} onChange={(matchers) => change({ matchers })} />
         </FormGroup>
         <TextField
           label="Reason (required)"
@@ -142,6 +136,7 @@ export function SilenceForm({ cluster, silence, labels, onClose }: SilenceFormPr
           {draft.lasts === 'until' && (
             <TimeInput
               label="Until"
+              isRequired
               isInvalid={errorOf('endsAt') !== null}
               value={draft.until}
               onChange={(until) => change({ until })}

@@ -1,7 +1,7 @@
 // @module-tag slow
 
 import { describe, expect, it } from 'vitest'
-import { bodyOf, filterForRule, newChannel } from '@/app/_screens/alerts/channels/channelDraft'
+import { bodyOf, newChannelOfRule } from '@/app/_screens/alerts/channels/channelDraft'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { explains } from '@/lib/alerts/notify/incidents/explains'
 import { incidentText } from '@/lib/alerts/notify/message/incidentText'
@@ -224,8 +224,8 @@ describe('an alert that an incident explains', () => {
 
 describe('the channel that the form of the churn rule creates', () => {
   const draft = {
-    ...newChannel,
-    ...filterForRule(alerts.churn.rule),
+    ...newChannelOfRule,
+    rules: { mode: 'only', names: [alerts.churn.rule] },
     name: 'churn',
     target: { url: 'http://receiver.test/' },
   }
