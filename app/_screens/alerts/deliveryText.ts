@@ -12,7 +12,7 @@ const unsentTexts: Readonly<Record<Unsent['reason'], (channels: string, at: stri
   scheduled: (channels, at) => (at === null ? `Queued for ${channels}` : `Will be sent to ${channels} at ${at}`),
   'quiet-hours': (channels, at) => `Quiet hours of ${channels}${at === null ? '' : `: will be sent at ${at}`}`,
   'known-problem': (channels) => `Not sent to ${channels}: its cause was already reported`,
-  silence: (_channels, at) => `Silenced until ${at}`,
+  silence: (_channels, at) => (at === null ? 'Not sent: it was silenced' : `Silenced until ${at}`),
   'no-channel': () => 'Not sent: no channel is enabled',
   'no-match': () => 'Not sent: no channel accepts its severity and labels',
 }
@@ -22,6 +22,7 @@ export function deliveryText(alert: Alert, nowMs: number): string {
   if (alert.supersededBy !== null) return 'Superseded by a more severe alert'
   const { notified, unsent = [] } = alert
   const timeText = (at: string) => formatTimestamp(Date.parse(at), nowMs)
+  const isOver = ({ reason, at }: Unsent) => reason === 'silence' && at !== null && Date.parse(at) <= nowMs
   const inState = (state: Alert['notified'][number]['state']) =>
     notified.filter((one) => one.state === state && !unsent.some(({ channel }) => channel === one.channel))
   const namesOf = (entries: readonly { channel: string | null }[]) => listed(entries.map(({ channel }) => channel))
@@ -33,7 +34,9 @@ export function deliveryText(alert: Alert, nowMs: number): string {
     ...(waiting.length === 0 ? [] : [`Queued for ${namesOf(waiting)}`]),
     ...unsent.flatMap((one) => {
       const alike = unsent.filter(({ reason, at }) => reason === one.reason && at === one.at)
-      return alike[0] === one ? [unsentTexts[one.reason](namesOf(alike), one.at && timeText(one.at))] : []
+      return alike[0] === one
+        ? [unsentTexts[one.reason](namesOf(alike), isOver(one) ? null : one.at && timeText(one.at))]
+        : []
     }),
   ]
   if (parts.length > 0) return parts.join('. ')

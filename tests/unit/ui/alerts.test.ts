@@ -89,6 +89,16 @@ describe('the texts of an alert', () => {
       /^Not sent: no channel is enabled$/,
     ],
     [
+      'a silence that lasts',
+      { unsent: [{ channel: null, reason: 'silence', at: '2026-11-28T23:00:00.000Z' }] },
+      /^Silenced until /,
+    ],
+    [
+      'a silence that is over',
+      { unsent: [{ channel: null, reason: 'silence', at: '2026-11-28T01:00:00.000Z' }] },
+      /^Not sent: it was silenced$/,
+    ],
+    [
       'a receiver that is down',
       {
         notified: [{ channel: 'pager', at: '2026-11-28T12:11:00.000Z', state: 'waiting' }],

@@ -31,7 +31,11 @@ export function AlertHistoryScreen({ cluster }: { cluster: string }) {
     { cluster, rule: rule ?? undefined, ...params, perOperation: 'true', limit: PAGE },
     { enabled: isSettled },
   )
-  const alerts = useMemo(() => query.data?.pages.flatMap(({ items }) => items) ?? [], [query.data])
+  // The server orders alerts by the start of their pending period, which the table does not show.
+  const alerts = useMemo(
+    () => (query.data?.pages.flatMap(({ items }) => items) ?? []).sort((a, b) => b.startsAt.localeCompare(a.startsAt)),
+    [query.data],
+  )
   const columns = useMemo(() => alertColumns(nowMs, setRule), [nowMs, setRule])
   const blocked = queryState(query, {
     failed: 'The alert history could not be loaded',
