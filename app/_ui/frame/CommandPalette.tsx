@@ -2,6 +2,7 @@
 
 import { Command } from 'cmdk'
 import { useEffect, useRef, useState } from 'react'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { goTo } from '@/app/_client/navigation'
 import { Icon } from '../Icon'
 import { usePaletteResults } from './usePaletteResults'
@@ -19,7 +20,7 @@ const DEBOUNCE_MS = 120
 export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
   const [text, setText] = useState('')
   const debounced = useDebounced(text.trim())
-  const { groups, isSearching } = usePaletteResults(open, cluster, text.trim(), debounced)
+  const { groups, isSearching, error } = usePaletteResults(open, cluster, text.trim(), debounced)
   const [first] = groups.flatMap(({ items }) => items)
   const [chosen, choose] = useState('')
   const hasMoved = useRef(false)
@@ -75,6 +76,9 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
           placeholder="An object, a key, a revision, a screen, a setting, a rule"
         />
       </div>
+      {error !== null && !isSearching && (
+        <p role="alert">Objects, keys and incidents could not be searched: {problemMessage(error)}</p>
+      )}
       <Command.List>
         {groups.map(({ heading, items }) => (
           <Command.Group key={heading} heading={heading}>

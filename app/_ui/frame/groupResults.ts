@@ -83,14 +83,16 @@ export function groupResults(
   }
   return {
     live: [
-      group(`Revision ${text}`, ({ cluster, search }) =>
-        (search?.changes ?? []).map((change) => ({
-          id: `change ${cluster} ${change.revision} ${change.ordinal}`,
-          icon: 'history',
-          label: objectNameParts(change).name,
-          note: note(cluster, [formatTimestamp(Date.parse(change.at), nowMs)]),
-          href: objectHref(cluster, change, { to: change.revision }),
-        })),
+      group(
+        `Revision ${found.flatMap(({ search }) => search?.changes ?? [])[0]?.revision ?? ''}`,
+        ({ cluster, search }) =>
+          (search?.changes ?? []).map((change) => ({
+            id: `change ${cluster} ${change.revision} ${change.ordinal}`,
+            icon: 'history',
+            label: objectNameParts(change).name,
+            note: note(cluster, [formatTimestamp(Date.parse(change.at), nowMs)]),
+            href: objectHref(cluster, change, { to: change.revision }),
+          })),
       ),
       group('Leader changes', ({ cluster, search }) =>
         (search?.incidents ?? []).map(({ term, at, earliestAt, fromName, toName, ...type }) => ({

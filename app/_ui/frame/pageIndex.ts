@@ -78,5 +78,12 @@ export function findPages(options: {
       icon,
       href: screenHref(cluster ?? '', screen, params),
     }))
-  return [...named, ...sections, ...found]
+  const ofAllClusters = visibleSections(who, hasKubernetes, isManaged)
+    .flatMap(({ id, title, icon, allClustersPath: href }) =>
+      href === undefined
+        ? []
+        : { title: id === 'overview' ? 'All clusters' : `${title} of all clusters`, note: '', icon, href },
+    )
+    .filter(({ title, href }) => words.length > 0 && matches(title) && !sections.some((one) => one.href === href))
+  return [...named, ...sections, ...found, ...ofAllClusters]
 }

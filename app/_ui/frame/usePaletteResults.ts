@@ -20,7 +20,7 @@ export function usePaletteResults(
   cluster: string | null,
   text: string,
   debouncedText: string,
-): { readonly groups: readonly PaletteGroup[]; readonly isSearching: boolean } {
+): { readonly groups: readonly PaletteGroup[]; readonly isSearching: boolean; readonly error: Error | null } {
   const shared = useSharedSearch()
   const { data: clusters = [] } = useClusters()
   const user = useSession().data?.user
@@ -51,7 +51,7 @@ export function usePaletteResults(
     }),
   )
   const goTo: PaletteGroup = { heading: 'Go to', items: pages }
-  if (!shouldSearch || first === null) return { groups: pages.length === 0 ? [] : [goTo], isSearching }
+  if (!shouldSearch || first === null) return { groups: pages.length === 0 ? [] : [goTo], isSearching, error: null }
 
   const several = cluster === null && clusters.length > 1
   const inClusters = (found.data?.items ?? []).map((item) => ({ ...item, search: item }))
@@ -98,5 +98,5 @@ export function usePaletteResults(
     { heading: 'Search history', items: [inHistory] },
     { heading: 'Search values', items: inValues },
   ]
-  return { groups: namedFirst(groups, text), isSearching }
+  return { groups: namedFirst(groups, text), isSearching, error: found.error }
 }

@@ -54,3 +54,12 @@ describe('the order of the groups', () => {
     expect(labelsFor('flags.17a', event('flags.17a'))).toEqual(['flags.17a'])
   })
 })
+
+it('heads a revision with its number, however it was typed', () => {
+  const search = {
+    objects: [],
+    incidents: [],
+    changes: [{ ...key('/a'), revision: '3067', at: '2026-01-01T00:00:00Z' }],
+  }
+  expect(groupResults([{ cluster: 'a', search, workloads: [] }], 'rev 3067', 0).live[0].heading).toBe('Revision 3067')
+})

@@ -11,6 +11,7 @@ describe('command palette page search', () => {
     ['slack', 'Channels /c/prod/alerts/channels'],
     ['mute', 'Silences /c/prod/alerts/silences'],
     ['missing', 'Integrity /c/prod/record'],
+    ['all clusters', 'All clusters /clusters'],
     ['stag', 'staging /c/staging/overview'],
   ])('matches "%s" to %s', (text, page) => {
     expect(found(text)).toContain(page)
