@@ -104,6 +104,23 @@ it('connects through metrics URLs, and archives a cluster that is disconnected',
   await until('the archive', async () => (await get('clusters/urls')).state === 'archived')
 })
 
+it('continues the history of a context that was renamed and then disconnected', async () => {
+  const send = async (method: string, route: string, body?: object) => {
+    const headers = { 'content-type': 'application/json' }
+    return (await fetch(`${product.address}/api/v1/${route}`, { method, headers, body: JSON.stringify(body) })).json()
+  }
+  const untilState = (name: string, state: string) =>
+    until(state, async () => (await get(`clusters/${name}`)).state === state)
+  await send('POST', 'clusters/test/rename', { name: 'eu' })
+  await untilState('eu', 'live')
+  await send('DELETE', 'clusters/eu/connection')
+  await untilState('eu', 'archived')
+  expect(await send('POST', 'connections', { context: 'test' })).toMatchObject({ name: 'eu' })
+  await untilState('eu', 'live')
+  await send('POST', 'clusters/eu/rename', { name: 'test' })
+  await untilState('test', 'live')
+})
+
 it('names the step that failed and saves nothing, until the CA is given', async () => {
   const args = ['connect', '--name=direct', `--endpoints=${plane.etcd.endpoints.join()}`]
   expect((await cli(...args)).err).toMatch(/^etcdscope: TLS failed for https:.* Set --cacert to .*\n$/)

@@ -9,6 +9,8 @@ import type { ConfigCluster } from '../../config/schema/clusterSchema'
 import type { ConnectResponse } from '../../contract'
 import { scopeText } from '../../core/cluster/recordingScope'
 import { badRequest } from '../../core/errors'
+import type { ClusterRow } from '../../store'
+import { archivedNameOf } from './archivedNameOf'
 import { clusterOfEntry, type EntryOptions } from './clusterOfEntry'
 import { findEtcdSources } from './findEtcdSources'
 import { isOtherCluster } from './isOtherCluster'
@@ -24,6 +26,8 @@ export interface ConnectOptions extends EntryOptions {
   readonly isManaged: boolean
   /** The clusters that are already recorded. */
   readonly taken: readonly string[]
+  /** A context without a name continues the history of one of these, if it leads to the same cluster. */
+  readonly archived?: readonly ClusterRow[]
   readonly databaseUrl: string
   /** Whether the user has confirmed that the name's history continues with another cluster. */
   readonly otherCluster?: boolean | undefined
@@ -39,12 +43,17 @@ export async function connectCluster(
 ): Promise<ConnectResponse> {
   const { dataDir, env, isManaged } = options
   const saved = isManaged ? [] : readSaved(dataDir)
-  const name = chooseName(wanted, saved, options)
+  const chosen = chooseName(wanted, saved, options)
+  const previous = saved.find((one) => one.name === chosen)
   // Connecting again keeps what the user has added to the entry, such as redaction rules.
-  const { tls, auth: _auth, endpoints: _endpoints, ...kept } = saved.find((one) => one.name === name) ?? { name }
+  const { tls, name: _name, auth: _auth, endpoints: _endpoints, ...kept } = previous ?? { name: chosen }
   const scoped = (kept.scope || wanted.scope) && { scope: { ...kept.scope, ...wanted.scope } }
-  const cluster = clusterOfEntry({ name, ...wanted, ...scoped }, options)
-  const { failures, context } = await testConnection(cluster, options.terminal)
+  const clusterNamed = (name: string) => clusterOfEntry({ name, ...wanted, ...scoped }, options)
+  const tested = clusterNamed(chosen)
+  const { failures, context } = await testConnection(tested, options.terminal)
+  const archived = options.name === undefined && previous === undefined ? (options.archived ?? []) : []
+  const name = (await archivedNameOf(tested, archived)) ?? chosen
+  const cluster = clusterNamed(name)
   if (!isManaged && !options.otherCluster && (await isOtherCluster(cluster, options.databaseUrl, options.terminal)))
     throw otherClusterError(name, options)
   await requestSignIn(dataDir)

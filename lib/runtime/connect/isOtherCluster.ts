@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs'
-import { apiLimits, createApiClient, type PluginContext } from '../../apiserver'
-import { clusterIdOf, takeInventory } from '../../collector/apiserver/apiInventory'
+import type { PluginContext } from '../../apiserver'
 import { hasHistoryOf as apiServerHasHistoryOf } from '../../collector/apiserver/hasHistoryOf'
 import { hasHistoryOf as memberHasHistoryOf } from '../../collector/etcd/hasHistoryOf'
 import { type ClusterSettings, sourceOf } from '../../config/settings'
@@ -8,14 +7,13 @@ import { systemClock as clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { linearizableRead, mostSpecific, withMember } from '../../etcd'
 import { type ClusterRef, type Cursor, openWriter, type StoreWriter } from '../../store'
+import { identifyApiServer } from './identifyApiServer'
 
 interface Recorded {
   readonly writer: StoreWriter
   readonly cluster: ClusterRef
   readonly settings: ClusterSettings
 }
-
-const deadlineMs = 30_000
 
 /** Whether the name of a connection has a history that the connected cluster does not continue. */
 export async function isOtherCluster(
@@ -32,11 +30,7 @@ export async function isOtherCluster(
     const recorded = { writer, cluster, settings }
     const { kubernetes } = settings
     if (!kubernetes || sourceOf(settings) !== 'apiserver') return !(await anyMemberContinues(recorded, cursor))
-    const client = createApiClient({ settings: kubernetes, clock, limits: apiLimits, terminal })
-    await client.signIn()
-    const context = { client, limits: apiLimits, clock, signal: AbortSignal.timeout(deadlineMs) }
-    const inventory = await takeInventory(settings, context)
-    const clusterId = await clusterIdOf({ ...context, compareWith: inventory.head.read })
+    const { inventory, clusterId, context } = await identifyApiServer(settings, kubernetes, terminal)
     return !(await apiServerHasHistoryOf(recorded, { ...inventory, clusterId }, cursor, context))
   } finally {
     await writer.close()

@@ -77,6 +77,7 @@ export function webConnector(
       // An emptied field removes the prefixes, which connecting again would keep.
       if (replaced?.scope?.include) wanted.scope ??= { include: undefined }
       const { connectCluster } = await import('./connectCluster')
+      const taken = clusters.map((one) => one.name)
       const result = await connectCluster(wanted, {
         name,
         dataDir,
@@ -85,7 +86,8 @@ export function webConnector(
         env,
         subjectOf: fieldOfSetting,
         origin: 'form',
-        taken: clusters.map((one) => one.name),
+        taken,
+        archived: (await reader.clusters()).filter((row) => row.archivedMs != null && !taken.includes(row.name)),
         // In the web role, the collector may have another data directory.
         isManaged: configuration.status.file !== null || role === 'web',
       }).catch((error: unknown) => {
