@@ -1,3 +1,4 @@
+import { demoClusterName } from '../../config/clusters/demoCluster'
 import type { InputOf, ResponseOf } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { snapshotOf } from '../../history/common/recordedSnapshot'
@@ -24,6 +25,7 @@ export async function renameCluster(
 ): Promise<ResponseOf<'renameCluster'>> {
   const row = await clusterOf(scope, cluster)
   if (name === row.name) throw badRequest('name', `The cluster is already named "${name}".`)
+  if (name === demoClusterName && !row.demo) throw badRequest('name', `The name ${name} is reserved for the demo.`)
   if (row.demo && isConfigured(scope, row.name)) throw badRequest('cluster', 'The running demo cannot be renamed.')
   const isSaved = scope.connector?.connectionOf(row.name).origin === 'saved'
   const context = { isArchived: isArchived(scope, row), isSaved, groups: scope.configured?.groups ?? [] }

@@ -146,14 +146,16 @@ function headlineOf(signIn: SessionResponse['signIn'] | undefined, users: readon
     return {
       tone: 'ok' as const,
       sentence: 'Only the account that runs etcdscope needs no sign-in',
-      reasons: 'Other accounts on this machine need a user or a token.',
+      reasons:
+        'Other accounts on this machine need a user or a token. To require sign-in from everyone, restart etcdscope with ETCDSCOPE_SIGN_IN=1.',
     }
   }
   if (!signIn.needed) {
     return {
       tone: 'info' as const,
       sentence: 'Sign-in is disabled',
-      reasons: 'Anyone who reaches this address has full access. Unset ETCDSCOPE_INSECURE to restrict it.',
+      reasons:
+        'Anyone who reaches this address has full access. To require sign-in, restart etcdscope with ETCDSCOPE_SIGN_IN=1 and without ETCDSCOPE_INSECURE.',
     }
   }
   const admins = users.filter(({ role }) => role === 'admin').length
