@@ -12,10 +12,8 @@ export function formatUser({ user, actingAs }: Pick<AuditRequestItem, 'user' | '
 export function authorOf(by: NonNullable<Change['by']>): string {
   if (by.certainty !== 'oneOf') return formatUser(by)
   const others = by.alternatives?.map(formatUser) ?? []
-  // The number of candidates comes first, so that it stays visible when a narrow column truncates the text.
-  return others.length === 0
-    ? `possibly ${formatUser(by)}`
-    : `one of ${others.length + 1}: ${[formatUser(by), ...others].join(', ')}`
+  // The doubt comes first, so that it stays visible when a narrow column truncates the text.
+  return others.length === 0 ? `possibly ${formatUser(by)}` : `either ${[formatUser(by), ...others].join(' or ')}`
 }
 
 /** Formats the author for the CLI: a user with the certainty in parentheses, or else the field manager. */

@@ -42,6 +42,11 @@ const irregular: Readonly<Record<string, string>> = {
   validatingadmissionpolicybindings: 'ValidatingAdmissionPolicyBinding',
   validatingwebhookconfigurations: 'ValidatingWebhookConfiguration',
   volumeattachments: 'VolumeAttachment',
+  // The key layouts that many applications share.
+  'app/elections': 'Election',
+  'app/instances': 'Service instance',
+  'app/leaders': 'Leader key',
+  'app/locks': 'Lock',
 }
 
 /** Converts `deployments` to `Deployment`. A custom resource without a discovered kind keeps its plural name. */

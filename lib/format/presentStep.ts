@@ -17,7 +17,7 @@ export function presentStep({ causes, faults = [], remainder }: Incident, cause:
   const isRepaired = own.length > 0 && own.every(({ to, isEndUnseen }) => to !== null && !isEndUnseen)
   if (!isRepaired || damagingKinds.includes(cause.kind)) return { label: 'Next step', text: cause.nextStep }
   const lasting = lastingFaults(faults)
-  if (lasting.length === 0) return { label: 'Step while it lasted', text: cause.nextStep }
+  if (lasting.length === 0) return { label: 'Advice at the time', text: cause.nextStep }
   const left = [...(remainder?.causes ?? []), ...causes].find((other) => lastingFaults(faultsOf(other)).length > 0)
   const state = `This fault is over. What remains: ${lasting.map(faultText).join('; ')}.`
   return { label: 'Next step', text: left ? `${state} ${left.nextStep}` : state }

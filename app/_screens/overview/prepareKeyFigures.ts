@@ -90,7 +90,7 @@ function leader(cluster: Cluster, { leaderChanges, leaderSince }: Facts, nowMs: 
   ).length
   const tone = state === 'stopped' || quorum.responding === 0 ? 'unknown' : unplanned > 0 ? 'warn' : 'ok'
   if (leaderSince === undefined) return { tone, value: leader.name, detail: '' }
-  if (leaderSince === null) return { tone, value: `${leader.name}, election not seen`, detail: '' }
+  if (leaderSince === null) return { tone, value: leader.name, detail: 'start time unknown' }
   const sinceMs = Date.parse(leaderSince)
   return {
     tone,

@@ -149,7 +149,7 @@ function columnsBy(
     },
     {
       id: 'meaningful',
-      head: 'Real changes',
+      head: 'Value changed',
       hint: 'The share of writes that changed something. The rest renewed a lease or wrote the same value again.',
       align: 'end',
       sort: meaningfulShare,

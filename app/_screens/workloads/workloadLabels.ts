@@ -2,7 +2,7 @@ import { formatCount } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Change, InsightKind, RolloutOutcome, WorkloadItem } from '@/lib/contract'
 import { hasNoneAvailable } from '@/lib/core/cluster/workloadOrder'
-import { shortUser } from '@/lib/format/author'
+import { shortUser, authorOf as uncertainAuthor } from '@/lib/format/author'
 
 /** A rollout is overdue once it exceeds both this multiple of its usual duration and 10 seconds. */
 const OVERDUE_RATIO = 2
@@ -135,7 +135,5 @@ export const namespacedName = (item: Pick<WorkloadItem, 'namespace' | 'name'>): 
 /** The user if the audit log names one, otherwise the field manager. */
 export function authorOf({ by, manager }: Pick<Change, 'by' | 'manager'>): string {
   if (by === undefined) return manager ?? 'an unknown author'
-  return by.certainty === 'oneOf'
-    ? `one of ${[by, ...(by.alternatives ?? [])].map(({ user }) => shortUser(user)).join(', ')}`
-    : shortUser(by.user)
+  return by.certainty === 'oneOf' ? uncertainAuthor(by) : shortUser(by.user)
 }

@@ -104,6 +104,7 @@ export function desiredPhrase(difference: Difference): string {
   const inner = path[0] === 'spec' && path.length > 1 ? path.slice(1) : path
   const fieldPath = inner[0] === 'template' && inner[1] === 'spec' ? inner.slice(2) : inner
   const { after } = difference
+  if (dotted(path) === 'spec.unschedulable') return after === true ? 'cordoned' : 'uncordoned'
   if (path.at(-1) === restartAnnotation && after !== undefined) return restarted
   const phrase = labelledPhrase(dotted(fieldPath), difference)
   // The first restart of a template without annotations adds the whole map.

@@ -12,7 +12,7 @@ const maxChartRuns = 2_000
 
 function unobservedCaveat(span: TimeSpan): Caveat {
   const when = span.fromMs > 0 ? between(span) : `before ${formatUtc(span.toMs)}`
-  const text = `Changes ${when} have no exact time, so they can lie on either side of the asked time.`
+  const text = `Changes ${when} have no exact time, so they may have been made before or after the selected time.`
   return caveat('unobserved', text, span.fromMs > 0 ? span.fromMs : null, span.toMs)
 }
 

@@ -239,7 +239,7 @@ it('opens an incident with its next step and timeline in a small window, and fol
   const { page } = await openPage(`/c/demo/incidents/${id}`, { size: { width: 1280, height: 720 } })
   const { y, height } = await page.getByRole('group', { name: 'Role of each member over time' }).boundingBox()
   expect(y + height).toBeLessThan(720)
-  expect((await page.getByText('Step while it lasted:').first().boundingBox()).y).toBeLessThan(y)
+  expect((await page.getByText('Advice at the time:').first().boundingBox()).y).toBeLessThan(y)
   const titles = page.locator('.panel:has(> [class^=panel-body]) h2')
   expect(await titles.allInnerTexts()).toEqual(['Likely cause', 'Observed', 'Timeline'])
   await page.getByRole('button', { name: 'Log lines' }).click()

@@ -131,5 +131,5 @@ it('is available from the CLI, which also shows users in its tables', async () =
   expect(comparable(rest.map((line) => JSON.parse(line)))).toEqual(comparable((await lines({})).slice(1)))
   expect(rest.join()).not.toContain(canary)
   expect(await run('history', key)).toMatch(/ mira \(exact\)/)
-  expect(await run('changes', '--user', 'otto')).toMatch(/one of 2: (mira, otto|otto, mira)/)
+  expect(await run('changes', '--user', 'otto')).toMatch(/either (mira or otto|otto or mira)/)
 })

@@ -95,7 +95,7 @@ describe('the step of a cause', () => {
 
   it('is marked as past once everything is repaired', () =>
     expect(stepWith(300, [state('m0', 'down', 0, 200), state('m0', 'follower', 200, 600)])).toBe(
-      'Step while it lasted: Defragment.',
+      'Advice at the time: Defragment.',
     ))
 
   it('stays if the damage does', () => expect(stepWith(300, down, 'mass-deletion')).toBe('Next step: Defragment.'))

@@ -287,7 +287,7 @@ describe('updates of Kubernetes objects', () => {
       object('Node', { spec: {} }),
       object('Node', { spec: { unschedulable: true } }),
       'spec',
-      'unschedulable unset → true',
+      'cordoned',
     ],
     [
       "a node's heartbeat",
