@@ -47,7 +47,7 @@ export function limitedOperator(operator: OperatorWriter, reader: StoreReader, g
     close: operator.close,
     saveAlertRule,
     saveTogether: ({ rule, channels, silences }) =>
-      rule === null || channels.length > 0 || silences.length > 0 ? deny() : saveAlertRule(rule),
+      rule === null || channels.length > 0 || silences.length > 0 ? deny() : saveAlertRule(rule).then(() => true),
     async deleteAlertRule(id) {
       await checkRule(id, null)
       return operator.deleteAlertRule(id)

@@ -23,7 +23,7 @@ import { snapshotOf } from '../../history/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import type { WriteScope } from '../../query/common/writeScope'
 import type { SavedRule } from '../../store'
-import { channelsOfRule } from './ruleChannels'
+import { saveWithChannels } from './ruleChannels'
 import { renamedSilences } from './ruleSelectors'
 
 /** More rules than this are probably a mistake, and would slow down every response. */
@@ -50,8 +50,7 @@ export async function createAlertRule(scope: WriteScope, { body }: InputOf<'crea
   rejectDuplicateName(rule, rules, null)
   await validateRule(scope, rule)
   const id = `rule-${randomUUID()}`
-  const channels = await channelsOfRule(scope, { from: rule.name, to: rule.name }, wanted)
-  await scope.operator.saveTogether({ rule: savedRule(id, rule), channels, silences: [] })
+  await saveWithChannels(scope, { rule: savedRule(id, rule), silences: [] }, { from: rule.name, to: rule.name }, wanted)
   return itemOf(scope, await ruleOf(scope, id))
 }
 
@@ -61,8 +60,7 @@ export async function changeAlertRule(scope: WriteScope, { id, body }: InputOf<'
   const to = rule.name
   // Choosing channels is no edit of the rule, so it also works for one from the configuration file.
   if (wanted !== undefined && isDeepStrictEqual(rule, alertRuleInput.parse(JSON.parse(JSON.stringify(saved.rule))))) {
-    const channels = await channelsOfRule(scope, { from: to, to }, wanted)
-    await scope.operator.saveTogether({ rule: null, channels, silences: [] })
+    await saveWithChannels(scope, { rule: null, silences: [] }, { from: to, to }, wanted)
     return itemOf(scope, saved)
   }
   rejectIfConfigured(saved)
@@ -75,9 +73,8 @@ export async function changeAlertRule(scope: WriteScope, { id, body }: InputOf<'
   // If another rule has the old name too, that one took precedence and keeps its channels.
   const isShadowed = rules.some((other) => other.id !== saved.id && other.rule.name === saved.rule.name)
   const from = isShadowed ? to : saved.rule.name
-  const channels = await channelsOfRule(scope, { from, to }, wanted)
   const silences = from === to ? [] : await renamedSilences(scope, from, to)
-  await scope.operator.saveTogether({ rule: savedRule(saved.id, rule), channels, silences })
+  await saveWithChannels(scope, { rule: savedRule(saved.id, rule), silences }, { from, to }, wanted)
   return itemOf(scope, await ruleOf(scope, saved.id))
 }
 

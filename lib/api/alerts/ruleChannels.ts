@@ -2,16 +2,33 @@ import { isLimited } from '../../access'
 import { type ChannelInput, needsAllClustersMessage, type RuleChannels } from '../../contract'
 import { AppError } from '../../core/errors'
 import type { WriteScope } from '../../query/common/writeScope'
-import type { ChannelRow } from '../../store'
+import type { ChannelRow, SavedRule, SilenceRow } from '../../store'
 import { newChannelRow } from './channels'
 import { changedChannels, checkMatchers, selecting } from './ruleSelectors'
 
-/** Returns the new and changed channels of a request that saves a rule. It writes nothing. */
-export async function channelsOfRule(
+interface Names {
+  readonly from: string
+  readonly to: string
+}
+
+/** Each attempt that fails has let another request succeed. */
+const maxAttempts = 50
+
+/** Saves a rule with the channels that select it. If another request changes one of them first, it starts again. */
+export async function saveWithChannels(
   scope: WriteScope,
-  names: { readonly from: string; readonly to: string },
+  items: { readonly rule: SavedRule | null; readonly silences: readonly SilenceRow[] },
+  names: Names,
   wanted: RuleChannels | undefined,
-): Promise<ChannelRow[]> {
+): Promise<void> {
+  for (let attempt = 0; attempt < maxAttempts; attempt++)
+    if (await scope.operator.saveTogether({ ...items, channels: await channelsOfRule(scope, names, wanted) })) return
+  throw new AppError('TOO_MANY_REQUESTS', 'Other requests keep changing these channels. Nothing was saved.', {
+    detail: { retryAfterS: 1 },
+  })
+}
+
+async function channelsOfRule(scope: WriteScope, names: Names, wanted: RuleChannels | undefined) {
   if (wanted === undefined && names.from === names.to) return []
   if (wanted !== undefined && isLimited(scope.caller))
     throw new AppError('PERMISSION_DENIED', needsAllClustersMessage, { subject: 'channels' })

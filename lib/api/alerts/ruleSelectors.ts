@@ -18,7 +18,7 @@ import { joinMatchers, selects, splitMatchers, withRule } from '../../contract/p
 import { badRequest } from '../../core/errors'
 import { escapeRegExp } from '../../core/text/escapeRegExp'
 import type { WriteScope } from '../../query/common/writeScope'
-import type { ChannelRow, SilenceRow } from '../../store'
+import type { ChangedChannel, SilenceRow } from '../../store'
 
 /** Channels and silences select a rule by its name. Unless they follow a rename, alerts silently stop or start arriving. */
 
@@ -29,7 +29,7 @@ export async function changedChannels(
   scope: WriteScope,
   { from, to }: { readonly from: string; readonly to: string },
   { add, remove }: Pick<RuleChannels, 'add' | 'remove'>,
-): Promise<ChannelRow[]> {
+): Promise<ChangedChannel[]> {
   const stored = await scope.reader.channels()
   const configured = scope.notify.settings.channels
   for (const id of [...add, ...remove]) {
@@ -48,7 +48,7 @@ export async function changedChannels(
     const isChosen = add.includes(row.id) || remove.includes(row.id)
     const matchers = isChosen ? selecting(renamed, to, add.includes(row.id)) : renamed
     if (isDeepStrictEqual(matchers, data.matchers)) return []
-    return { ...row, document: { ...data, matchers }, updatedMs: scope.nowMs }
+    return { ...row, document: { ...data, matchers }, updatedMs: scope.nowMs, replaces: row }
   })
   const fixed = configured.find(({ matchers }) => matchers.some(isRenamed))
   if (isLimited(scope.caller) && (fixed !== undefined || rows.length > 0))

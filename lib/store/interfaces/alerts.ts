@@ -261,15 +261,23 @@ export interface SavedRule {
   readonly document: unknown
 }
 
+export interface ChangedChannel extends ChannelRow {
+  /** A new channel replaces nothing. */
+  readonly replaces?: ChannelRow
+}
+
 export interface AlertOperator {
   /** Creates or replaces a rule. Rejects with BAD_REQUEST if another rule of that source has the name. */
   saveAlertRule(rule: SavedRule): Promise<void>
-  /** Saves a rule with the channels and silences that select it, in one transaction. An unchanged rule is null. */
+  /**
+   * Saves a rule with the channels and silences that select it, in one transaction. An unchanged rule is null. It saves
+   * nothing and returns false if a channel is no longer the one that it replaces.
+   */
   saveTogether(items: {
     rule: SavedRule | null
-    channels: readonly ChannelRow[]
+    channels: readonly ChangedChannel[]
     silences: readonly SilenceRow[]
-  }): Promise<void>
+  }): Promise<boolean>
   /** Returns false if the rule does not exist. */
   deleteAlertRule(id: string): Promise<boolean>
   /** Replaces any earlier acknowledgement and adds a transition. Returns false if the alert does not exist. */

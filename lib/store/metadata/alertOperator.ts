@@ -1,4 +1,6 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { AlertOperator, SavedRule } from '../interfaces/alerts'
+import type { ChannelRow } from '../interfaces/notify'
 import { type Models, nameTaken } from './client'
 import type { Announce, LoggedChanges, LoggedObject } from './loggedChanges'
 import { createNotifyOperator } from './notifyOperator'
@@ -28,6 +30,11 @@ async function rulesChanged(db: Models, announce: Announce): Promise<void> {
   announce('alerts')
 }
 
+async function isStored(db: Models, { id, name, document, sealed }: ChannelRow): Promise<boolean> {
+  const stored = await db.channel.findFirst({ where: { id, name, sealed: new Uint8Array(sealed) } })
+  return stored !== null && isDeepStrictEqual(JSON.parse(stored.document), document)
+}
+
 export function createAlertOperator({ clock, change, together }: LoggedChanges): AlertOperator {
   const saveRule = (within: typeof change, { id, name, source, document }: SavedRule) =>
     within(ruleSubject(id), async (db, announce) => {
@@ -39,11 +46,13 @@ export function createAlertOperator({ clock, change, together }: LoggedChanges):
   return {
     saveAlertRule: (rule) => saveRule(change, rule),
     saveTogether: ({ rule, channels, silences }) =>
-      together(async (within) => {
+      together(async (within, db) => {
+        for (const { replaces } of channels) if (replaces && !(await isStored(db, replaces))) return false
         const { saveChannel, saveSilence } = createNotifyOperator({ change: within })
         if (rule !== null) await saveRule(within, rule)
         for (const channel of channels) await saveChannel(channel)
         for (const silence of silences) await saveSilence(silence)
+        return true
       }),
     deleteAlertRule: (id) =>
       change(ruleSubject(id), async (db, announce) => {

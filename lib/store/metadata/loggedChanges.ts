@@ -30,16 +30,16 @@ export interface LoggedChanges extends Pick<MetadataClient, 'engine' | 'read'> {
   readonly clock: Clock
   readonly change: Change
   /** Makes several changes in one transaction. Each has its own log entry. */
-  together<T>(work: (change: Change) => Promise<T>): Promise<T>
+  together<T>(work: (change: Change, db: Models) => Promise<T>): Promise<T>
 }
 
 /** `by` is the user name for the log entries, or null if sign-in is off. */
 export function loggedChanges(client: MetadataClient, clock: Clock, by: string | null): LoggedChanges {
-  async function together<T>(run: (change: Change) => Promise<T>): Promise<T> {
+  async function together<T>(run: (change: Change, db: Models) => Promise<T>): Promise<T> {
     const changed: Parameters<Announce>[] = []
     const written = await client.write(async (db) => {
       let isLogged = false
-      const outcome = await run(async ({ kind, describe, note = null }, work) => {
+      const change: Change = async ({ kind, describe, note = null }, work) => {
         const before = await describe(db)
         const result = await work(db, (...counter) => changed.push(counter))
         const after = await describe(db)
@@ -51,7 +51,8 @@ export function loggedChanges(client: MetadataClient, clock: Clock, by: string |
         await db.operatorLog.create({ data: entry })
         isLogged = true
         return result
-      })
+      }
+      const outcome = await run(change, db)
       if (!isLogged) return outcome
       // The lock is taken last, because it blocks every collector until this transaction commits.
       if (client.engine === 'postgresql') await db.$executeRawUnsafe(lockPart('pulses'))

@@ -46,6 +46,15 @@ it('renames only the whole name in a list', () => {
   expect(renamedMatcher(named('=~', 'x\\|DB|DB'), 'DB', 'New')).toEqual(named('=~', 'x\\|DB|New'))
 })
 
+it('keeps every tick when several rules are saved at the same time', async () => {
+  const { call } = await serving()
+  const { id } = await call('createChannel', { body: { name: 'one', target, matchers: [named('=', 'x')] } })
+  const names = ['A', 'B', 'C', 'D']
+  await Promise.all(names.map((name) => call('createAlertRule', { body: { ...rule, name, channels: { add: [id] } } })))
+  const [{ matchers }] = (await call('channels', {})).items
+  expect(['x', 'y', ...names].filter((alertname) => accepts(matchers, { alertname }))).toEqual(['x', ...names])
+})
+
 it('creates a rule with its channel, and adds and removes it at others', async () => {
   const { call } = await serving()
   const inProd = { name: 'cluster', op: '=', value: 'prod' }
