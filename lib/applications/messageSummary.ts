@@ -2,14 +2,14 @@
 import { changedLines } from '../core/text/changedLines'
 import { type JsonObject, kindOf } from '../kubernetes/decode/decodeObject'
 import { plainText } from '../kubernetes/decode/plainText'
-import { type Difference, differences } from '../kubernetes/describe/differences'
+import { type Difference, type DocumentChange, differences } from '../kubernetes/describe/differences'
 import { changeOfObject } from '../kubernetes/describe/objectChange'
 import { createSummary, joinPhrases, updateSummary } from '../kubernetes/describe/objectSummary'
-import { arrow, desiredPhrase, jsonPhrase, oneLineJsonChange } from '../kubernetes/describe/phrases'
+import { arrow, desiredPhrase, documentPhrases, dotted, jsonPhrase } from '../kubernetes/describe/phrases'
 import { isHarmless, withoutValues } from '../kubernetes/describe/withheldValues'
 import { isRiskyName } from '../kubernetes/redact/credentials'
-import { forMessage } from '../kubernetes/redact/forMessage'
-import { maxDifferences, parseJson } from './plainSummary'
+import { forMessage, hidden } from '../kubernetes/redact/forMessage'
+import { documentChangeOf, maxDifferences, parseJson } from './plainSummary'
 
 const maxFileLength = 65_536
 
@@ -30,7 +30,7 @@ export function objectMessageSummary(before: JsonObject | null, after: JsonObjec
 export function messagePhrase(difference: Difference, before: JsonObject, after: JsonObject): string {
   const [section, name = ''] = difference.path
   const isEntry = section === 'data' && difference.path.length === 2 && !name.startsWith('[')
-  const settings = isEntry ? settingsSummary(name, difference.before, difference.after) : null
+  const settings = isEntry ? settingsSummary(name, difference, difference.document?.() ?? null) : null
   return settings === null
     ? desiredPhrase(withoutValues(difference, [before, after], after))
     : `key ${forMessage('name', name)}: ${settings}`
@@ -42,10 +42,13 @@ export function plainMessageSummary(key: string, before: Uint8Array, after: Uint
   if (!versions.includes(undefined)) {
     const found = differences(versions[0], versions[1], [], maxDifferences)
     const phrases = found.map((one) => jsonPhrase(withoutValues(one, versions, null, key)))
-    return joinPhrases(phrases, found.length >= maxDifferences)
+    if (found.length > 0) return joinPhrases(phrases, found.length >= maxDifferences)
   }
   const [old, fresh] = [plainText(before), plainText(after)]
-  return harmlessArrow(key, old, fresh) ?? settingsSummary(key, old, fresh)
+  return (
+    harmlessArrow(key, old, fresh) ??
+    settingsSummary(key, { before: old, after: fresh }, documentChangeOf(before, after))
+  )
 }
 
 const harmlessArrow = (name: string, before: string | null, after: string | null) =>
@@ -62,11 +65,33 @@ const withoutTokens = (path: string) =>
     .map((name, at, names) => forMessage('name', name, names[at - 1]))
     .join('.')
 
+/** Describes a difference in a file by the rule for its lines: no name of an element, and none that one version lacks. */
+function settingPhrase({ before, after }: Difference, shown: Difference): string {
+  const path = shown.path.map((segment) => (segment.startsWith('[') ? `[${hidden}]` : segment))
+  const isElement = path.at(-1)?.startsWith('[') === true
+  if (before === undefined || after === undefined) {
+    const label = dotted(isElement ? path : path.with(-1, hidden))
+    return `${label} ${before === undefined ? 'added' : 'removed'}`
+  }
+  const isClear = !isElement && !/value$/i.test(path.at(-1) ?? '')
+  return jsonPhrase(isClear ? { ...shown, path } : { path, before: {}, after: {} })
+}
+
 /** Names the changed settings of a file. A name must be in both versions, because a password can look like a setting. */
-function settingsSummary(name: string, before: unknown, after: unknown): string | null {
+function settingsSummary(
+  name: string,
+  { before, after }: Pick<Difference, 'before' | 'after'>,
+  document: DocumentChange | null,
+): string | null {
   if (isRiskyName(name)) return null
-  const { versions, found } = oneLineJsonChange(before, after)
-  if (found.length > 0) return joinPhrases(found.map((one) => jsonPhrase(withoutValues(one, versions, null))))
+  if (document !== null) {
+    const isOneLineJson = [before, after].every((text) => /^[{[].*[\]}]\s*$/.test(String(text)))
+    const phraseOf = (one: Difference) => {
+      const shown = withoutValues(one, document.versions, null)
+      return isOneLineJson ? jsonPhrase(shown) : settingPhrase(one, shown)
+    }
+    return joinPhrases(documentPhrases(document, phraseOf), document.isPartial)
+  }
   if (!isFile(before) || !isFile(after)) return null
   const { removed, added } = changedLines(before, after)
   const oldValues = new Map(removed.map(({ path, value }) => [path, value]))

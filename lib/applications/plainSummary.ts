@@ -1,15 +1,15 @@
 /** Summarises a change of a non-Kubernetes value in one line, by its JSON paths, its changed lines or its size. */
 
 import type { ChangeMark } from '../contract/history/kindIds'
-import { groupBy } from '../core/groupBy'
-import { changedLines } from '../core/text/changedLines'
 import { lengthBeforeRedaction } from '../core/text/placeholderText'
 import { bufferOf } from '../kubernetes/decode/decodeObject'
+import { mayBeDocument } from '../kubernetes/decode/exactDocument'
 import { plainText } from '../kubernetes/decode/plainText'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
-import { type Difference, differences } from '../kubernetes/describe/differences'
+import { type Difference, type DocumentChange, differences } from '../kubernetes/describe/differences'
+import { createDocumentComparer } from '../kubernetes/describe/documentChange'
 import { joinPhrases, truncateSummary } from '../kubernetes/describe/objectSummary'
-import { arrow, dotted, jsonPhrase } from '../kubernetes/describe/phrases'
+import { arrow, documentPhrases, dotted, isRemoval, jsonPhrase, settingPhrases } from '../kubernetes/describe/phrases'
 import { sizeText } from '../kubernetes/describe/sizeText'
 
 /** Larger values are described by their size, because parsing both versions is too expensive. */
@@ -33,7 +33,12 @@ export const isNoisePath = (path: string, noise: readonly string[]): boolean =>
 export function plainUpdate(before: Uint8Array | null, after: Uint8Array, noise: readonly string[] = []): PlainUpdate {
   const opaque = (summary: string) => ({ summary, differences: null, isNoise: false, marks: textMarks(before, after) })
   if (before === null) return opaque(`changed, ${sizeOf(after)}; the value before is not known`)
-  return jsonUpdate(before, after, noise) ?? textUpdate(before, after) ?? opaque(linesSummary(before, after))
+  return (
+    jsonUpdate(before, after, noise) ??
+    documentUpdate(before, after) ??
+    textUpdate(before, after) ??
+    opaque(linesSummary(before, after))
+  )
 }
 
 export function plainCreateSummary(value: Uint8Array): string {
@@ -60,7 +65,8 @@ function jsonUpdate(before: Uint8Array, after: Uint8Array, noise: readonly strin
   const significant = noise.length === 0 ? all : all.filter(({ path }) => !isNoisePath(dotted(path), noise))
   const isNoise = significant.length === 0 && all.length > 0 && all.length < maxDifferences
   const phrases = (significant.length === 0 ? all : significant).map(jsonPhrase)
-  const summary = joinPhrases(phrases, all.length >= maxDifferences) ?? 'laid out differently, same JSON'
+  const summary =
+    joinPhrases(phrases, all.length >= maxDifferences) ?? documentUpdate(before, after)?.summary ?? sizes(before, after)
   const marks: ChangeMark[] = all.some(({ after }) => (after ?? '') === '') ? ['value-removed'] : []
   return { summary, marks, differences: all.length < maxDifferences ? significant : null, isNoise }
 }
@@ -93,27 +99,25 @@ function textUpdate(before: Uint8Array, after: Uint8Array): PlainUpdate | null {
   return { summary, marks, differences: [{ path: [], before: old, after: fresh }], isNoise: false }
 }
 
-/** Names the changed settings of a text file. Other lines are only counted. */
 function linesSummary(before: Uint8Array, after: Uint8Array): string {
   const isFile = Math.max(before.length, after.length) <= maxLinesBytes && bufferOf(after).includes(0x0a)
   const [old, fresh] = isFile ? [plainText(before), plainText(after)] : [null, null]
-  if (old === null || fresh === null) return sizes(before, after)
-  const { removed, added } = changedLines(old, fresh)
-  const [from, to] = [removed, added].map((lines) =>
-    groupBy(
-      lines.filter(({ value }) => value),
-      ({ path }) => path,
-    ),
-  )
-  const phrases = [...new Set([...(to?.keys() ?? []), ...(from?.keys() ?? [])])].map((path) => {
-    const [was = [], is = []] = [from?.get(path), to?.get(path)]
-    if (is.length === 0) return `${path} removed`
-    // An inline table or a comment is not the value of one setting.
-    const isPlain = [...was, ...is].every(({ value }) => !/[\s{[]/.test(value ?? ''))
-    const shown = isPlain && was.length <= 1 && is.length === 1 ? arrow(was[0]?.value, is[0]?.value) : null
-    return `${path} ${shown ?? (was.length === 0 ? 'added' : 'changed')}`
-  })
-  const others = Math.max(...[removed, added].map((lines) => lines.filter(({ value }) => value === null).length))
-  if (others > 0) phrases.push(`${others} ${others === 1 ? 'line' : 'lines'} changed`)
-  return joinPhrases(phrases) ?? sizes(before, after)
+  return (old !== null && fresh !== null && joinPhrases(settingPhrases(old, fresh))) || sizes(before, after)
+}
+
+/** Compares two values that are YAML, or of which only one is JSON. */
+export function documentChangeOf(before: Uint8Array, after: Uint8Array): DocumentChange | null {
+  if (Math.max(before.length, after.length) > maxJsonBytes) return null
+  const old = plainText(before)
+  const fresh = old === null || !mayBeDocument(old) ? null : plainText(after)
+  return old === null || fresh === null ? null : createDocumentComparer()(old, fresh)
+}
+
+function documentUpdate(before: Uint8Array, after: Uint8Array): PlainUpdate | null {
+  const change = documentChangeOf(before, after)
+  const summary = change && joinPhrases(documentPhrases(change), change.isPartial)
+  if (change === null || summary === null) return null
+  // A short text is classified as a whole, whatever its format.
+  const differences = textUpdate(before, after)?.differences ?? null
+  return { summary, differences, isNoise: false, marks: change.found.some(isRemoval) ? ['value-removed'] : [] }
 }

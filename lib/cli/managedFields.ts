@@ -25,6 +25,13 @@ export function printedWithoutLastApplied(yaml: string): string {
   )
 }
 
+/** Removes `generation` and `resourceVersion` from such YAML. They would be the first lines of every diff. */
+export function printedWithoutCounters(yaml: string): string {
+  return yaml.replace(/^metadata:\n(?: {2}.*\n)*/m, (metadata) =>
+    metadata.replace(/^ {2}(generation|resourceVersion): .*\n/gm, ''),
+  )
+}
+
 export function isManagedField(path: string | null): boolean {
   return path?.startsWith('metadata.managedFields') ?? false
 }

@@ -12,3 +12,12 @@ export const leaseNote = ({ before, after }: NonNullable<DiffResponse['lease']>)
   after === null
     ? `Lease ${leaseHex(before ?? '0')} was removed, so the key is permanent.`
     : `Lease ${leaseHex(after)} was added, so the key will expire.`
+
+/** For a document in a value whose fields are all equal, or whose comments differ too. Null for any other. */
+export function documentNote({
+  changes,
+  hasOtherComments,
+}: NonNullable<DiffResponse['documents']>[number]): string | null {
+  if (changes.length > 0) return hasOtherComments ? 'Comments changed too.' : null
+  return hasOtherComments ? 'Only comments or the layout changed.' : 'Only the layout changed.'
+}

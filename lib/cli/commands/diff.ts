@@ -1,16 +1,21 @@
 import type { ResponseOf } from '../../contract'
 import { hasCaveat } from '../../contract/plain'
 import { AppError } from '../../core/errors'
-import { leaseNote, simplifiedDiffNote } from '../../format/diffNotes'
+import { documentNote, leaseNote, simplifiedDiffNote } from '../../format/diffNotes'
 import type { UnifiedDiff } from '../../query/values/unifiedDiff'
 import { clusterOption } from '../chosenCluster'
 import { comparisonCodes } from '../comparisonCodes'
-import { managedFieldsOption, printedWithoutLastApplied, printedWithoutManagedFields } from '../managedFields'
+import {
+  managedFieldsOption,
+  printedWithoutCounters,
+  printedWithoutLastApplied,
+  printedWithoutManagedFields,
+} from '../managedFields'
 import { chosenKey, type KeyArgument, keyArgument, namespaceOption } from '../objectKey'
 import { queryCommand } from '../queryCommand'
 import { quietly, type Source } from '../source/source'
 import type { Paint, Tone } from '../terminal/terminal'
-import { visibleLines } from '../terminal/visibleText'
+import { visibleLines, visibleText } from '../terminal/visibleText'
 import { epochOption, parseRevisionOrTime } from '../timeOptions'
 
 export const diff = queryCommand(
@@ -18,7 +23,7 @@ export const diff = queryCommand(
     name: 'diff',
     summary: 'compare the value of a key at two points in time, or in two environments',
     about:
-      "Without --from, shows the latest change at or before --to. It leaves out kubectl's last-applied-configuration, unless nothing else changed or --show-managed-fields is set.",
+      "Without --from, shows the latest change at or before --to. It leaves out generation, resourceVersion and kubectl's last-applied-configuration, unless nothing else changed or --show-managed-fields is set.",
     arguments: { key: keyArgument },
     options: {
       from: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
@@ -74,11 +79,25 @@ export const diff = queryCommand(
       const [edit] = (await quietly(source).request('changes', query)).items
       if (edit !== undefined) terminal.note(`This is a status update. For the latest edit, add --to ${edit.revision}.`)
     }
+    for (const document of response.documents ?? []) terminal.note(structureNote(document))
     if (simplified && !hasCaveat(response, 'limit')) terminal.note(simplifiedDiffNote)
     if (response.truncated) terminal.note('The values are too large to compare completely. Use get to read each one.')
     return codeOf(unified === '')
   },
 )
+
+const verbs = { add: 'added', remove: 'removed', replace: 'changed' } as const
+const maxNamedFields = 20
+
+/** The lines of a reformatted document all differ, so its changed fields are named after them. */
+function structureNote(document: NonNullable<ResponseOf<'diff'>['documents']>[number]): string {
+  const named = document.changes.slice(0, maxNamedFields).map(({ path, op }) => `${path || 'document'} ${verbs[op]}`)
+  const rest = document.changes.length - named.length
+  const fields = named.length > 0 && `${named.join(', ')}${rest > 0 ? ` and ${rest} more` : ''}.`
+  return visibleText(
+    `In ${document.path || 'the value'}: ${[fields, documentNote(document)].filter(Boolean).join(' ')}`,
+  )
+}
 
 /** Returns the revisions before and after the key's latest change up to `until`. That change may be a deletion. */
 export async function latestChangeRange(
@@ -124,7 +143,9 @@ export async function diffWithoutManagedFields({
   if (old === undefined || now === undefined) return { unified: '' }
   const sides = { before: old, after: now }
   const print = (yaml: string) =>
-    printedWithoutManagedFields(changes.some(isBesideLastApplied) ? printedWithoutLastApplied(yaml) : yaml)
+    printedWithoutManagedFields(
+      changes.some(isBesideLastApplied) ? printedWithoutCounters(printedWithoutLastApplied(yaml)) : yaml,
+    )
   return unifiedDiff(print(before), print(after), sides)
 }
 

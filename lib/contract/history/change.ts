@@ -299,6 +299,13 @@ export const diffQuery = z.object({
     .describe('Shows the sealed credentials of both sides. It needs an admin of their clusters, and is logged.'),
 })
 
+const fieldChange = z.object({
+  path: z.string(),
+  op: z.enum(['add', 'remove', 'replace']),
+  before: z.unknown().optional(),
+  after: z.unknown().optional(),
+})
+
 export const diffResponse = z.object({
   meant,
   from: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
@@ -314,14 +321,13 @@ export const diffResponse = z.object({
   after: z.string(),
   language: z.enum(['yaml', 'json', 'text', 'hex', 'redacted']),
   truncated: z.boolean().optional().describe('True if `changes` stops at 2,000 entries or a text stops at 2 MiB.'),
-  changes: z.array(
-    z.object({
-      path: z.string(),
-      op: z.enum(['add', 'remove', 'replace']),
-      before: z.unknown().optional(),
-      after: z.unknown().optional(),
-    }),
-  ),
+  changes: z.array(fieldChange),
+  documents: z
+    .array(z.object({ path: z.string(), changes: z.array(fieldChange), hasOtherComments: z.boolean() }))
+    .optional()
+    .describe(
+      'The changed texts that are JSON or YAML on both sides, compared by structure. An empty `path` is the whole value. Without `changes` and other comments, only the layout differs.',
+    ),
 })
 export type DiffResponse = z.infer<typeof diffResponse>
 

@@ -18,7 +18,7 @@ const listKeys: readonly ListKey[] = [
 ]
 
 /** These fields name an element of a list without a key. They can repeat, and only some elements may have them. */
-const namingFields = ['name', 'alert', 'record', 'host', 'hostname', 'job_name', 'path', 'title']
+const namingFields = ['name', 'alert', 'record', 'host', 'hostname', 'job_name', 'path', 'title', 'rolearn', 'userarn']
 const maxNameLength = 120
 
 export interface ElementName {

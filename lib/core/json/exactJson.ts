@@ -19,6 +19,18 @@ export function parseExactJson(text: string): unknown {
   }
 }
 
+const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
+
+/** Whether `parsed` has all that `text` says. Parsing drops a repeated key, and the notation of a number such as `1.10`. */
+export function isLosslessJson(text: string, parsed: unknown): boolean {
+  const tokensOf = (json: string) =>
+    (json.match(stringOrNumber) ?? [])
+      .map((token) => (token.startsWith('"') ? '"' : token))
+      .sort()
+      .join()
+  return tokensOf(text) === tokensOf(stringifyExactJson(parsed))
+}
+
 /** Like `JSON.stringify`, but supports bigints. A value nested too deeply for the stack is not indented. */
 export function stringifyExactJson(value: unknown, indent?: number): string {
   try {

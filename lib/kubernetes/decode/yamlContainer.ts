@@ -1,7 +1,7 @@
-import { isCollection, isScalar, Lexer, parseDocument, visit } from 'yaml'
+import { isCollection, isPair, isScalar, Lexer, parseDocument, visit } from 'yaml'
 
 /** The parser can need a second for this much text, which comes from any client of the cluster. */
-const maxLength = 256 * 1024
+const defaultMaxLength = 256 * 1024
 /** The library searches all earlier anchors for each alias. */
 const maxAliases = 1000
 
@@ -13,8 +13,14 @@ export const yamlDocumentsOf = (text: string): string[] => text.split(/^---(?=\s
  */
 export type YamlParser = (document: string) => unknown
 
+interface YamlOptions {
+  readonly maxLength?: number | undefined
+  /** Makes the parser exact. It rewrites each scalar, and rejects anchors, tags and merges, whose meaning varies by reader. */
+  readonly scalarOf?: (source: string, isPlain: boolean) => string
+}
+
 /** Creates the parser for one value. It returns undefined for the documents that exceed their common limit. */
-export function createYamlParser(): YamlParser {
+export function createYamlParser({ maxLength = defaultMaxLength, scalarOf }: YamlOptions = {}): YamlParser {
   let left = maxLength
   // An applied object has each of its texts twice.
   const parsed = new Map<string, unknown>()
@@ -22,7 +28,7 @@ export function createYamlParser(): YamlParser {
     parsed.getOrInsertComputed(document, () => {
       if (document.length > left) return undefined
       left -= costOf(document)
-      return left < 0 ? undefined : parse(document)
+      return left < 0 ? undefined : parse(document, scalarOf)
     })
 }
 
@@ -32,7 +38,7 @@ function costOf(document: string): number {
   return Math.max(256, document.length, 4 * tokens)
 }
 
-function parse(text: string): unknown {
+function parse(text: string, scalarOf: YamlOptions['scalarOf']): unknown {
   // Each wrong character becomes an Error, whose stack would cost more than the parsing.
   const { stackTraceLimit } = Error
   Error.stackTraceLimit = 0
@@ -58,6 +64,14 @@ function parse(text: string): unknown {
         return isComplete ? undefined : visit.BREAK
       },
     })
+    if (isComplete && scalarOf !== undefined)
+      visit(document, (_, node) => {
+        if (isPair(node)) isComplete &&= node.value !== null
+        else isComplete &&= (isScalar(node) || isCollection(node)) && !node.anchor && !node.tag
+        if (!isScalar(node)) return
+        isComplete &&= typeof node.value !== 'symbol'
+        node.value = scalarOf(node.source ?? '', node.type === 'PLAIN')
+      })
     return isComplete ? document.toJS() : undefined
   } catch {
     return undefined // The library throws plain errors for a wrong alias or merge, and overflows the stack for deep nesting.

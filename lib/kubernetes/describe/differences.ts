@@ -11,6 +11,16 @@ export interface Difference {
   readonly after: unknown
   /** The steps of `path`, with the indexes and keys of elements. Only a computed difference has them. */
   readonly steps?: readonly DiffStep[]
+  /** Compares the two texts as JSON or YAML. Only a ConfigMap entry or an annotation has it. */
+  readonly document?: () => DocumentChange | null
+}
+
+export interface DocumentChange {
+  readonly versions: readonly [unknown, unknown]
+  /** If it is empty and the comments are the same, only the layout differs. */
+  readonly found: readonly Difference[]
+  readonly isPartial: boolean
+  readonly hasOtherComments: boolean
 }
 
 /** The last path segment of a difference that reports a reordered list. */

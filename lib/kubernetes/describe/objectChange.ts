@@ -2,6 +2,7 @@
 import type { DecodedValue } from '../decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { type Difference, differences } from './differences'
+import { createDocumentComparer, withDocuments } from './documentChange'
 
 export interface ObjectDifferences {
   /** Differences in desired state or content, such as spec, data and rules. */
@@ -31,8 +32,9 @@ const emptyParts: Readonly<Record<string, unknown>> = {
 }
 
 export function changeOfObject(before: JsonObject, after: JsonObject): ObjectDifferences {
-  const desired = differences(contentOf(before), contentOf(after), [], limit)
-  const metadata = differences(metadataOf(before), metadataOf(after), ['metadata'], limit)
+  const compare = createDocumentComparer()
+  const desired = withDocuments(differences(contentOf(before), contentOf(after), [], limit), compare)
+  const metadata = withDocuments(differences(metadataOf(before), metadataOf(after), ['metadata'], limit), compare)
   if (before.apiVersion !== after.apiVersion) {
     metadata.push({ path: ['apiVersion'], before: before.apiVersion, after: after.apiVersion })
   }

@@ -5,7 +5,7 @@ import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { controllerOf } from '../decode/identity'
 import { type Difference, differences } from './differences'
 import type { ObjectDifferences } from './objectChange'
-import { desiredPhrase, metadataPhrase, statusPhrase } from './phrases'
+import { desiredPhrase, maxImageLength, metadataPhrase, statusPhrase } from './phrases'
 import { isGrant, rbacPhrases } from './rbacSummary'
 
 const maxLength = 300
@@ -149,7 +149,7 @@ function imagesPhrase(podSpec: JsonObject, quote: Quote): string | null {
   const containers = Array.isArray(podSpec.containers) ? podSpec.containers.filter(isJsonObject) : []
   const [first] = containers
   if (typeof first?.image !== 'string') return null
-  const image = `image ${quote('name', String(first.name))}: ${quote('image', first.image).slice(0, 100)}`
+  const image = `image ${quote('name', String(first.name))}: ${quote('image', first.image).slice(0, maxImageLength)}`
   return containers.length === 1 ? image : `${image} and ${containers.length - 1} more containers`
 }
 

@@ -1,10 +1,14 @@
 /** Formats one difference as a phrase, such as `image web: 1.4 → 1.5`, `replicas 3 → 5` or `label tier removed`. */
+import { groupBy } from '../../core/groupBy'
+import { changedLines } from '../../core/text/changedLines'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { parseContainer } from '../decode/recogniseValue'
 import { isUndecodedName } from '../decode/undecoded'
-import { type Difference, differences, reorderedSegment } from './differences'
+import { type Difference, type DocumentChange, reorderedSegment } from './differences'
+import { isEditedInPlace } from './documentChange'
 
 const maxQuoted = 60
+/** Two such names fit into a summary. A shorter limit would cut off the tags of real images. */
+export const maxImageLength = 130
 
 /** This also finds a placeholder whose fingerprint was removed as not comparable. */
 const isHidden = (text: string) => text.includes(' B, fingerprint ')
@@ -56,6 +60,8 @@ const arrowAt = ({ before, after }: Difference) =>
 
 /** Examples: `label x added`, `replicas 3 → 5`, `env A of web changed`. */
 function labelledPhrase(label: string, difference: Difference, separator = ' '): string {
+  const inner = documentPhrase(difference)
+  if (inner !== null) return `${label}: ${inner}`
   const one = difference.before === undefined || difference.after === undefined
   const shown = one && difference.path.at(-1)?.startsWith('[') ? null : arrowAt(difference)
   return shown === null ? `${label} ${verb(difference)}` : `${label}${separator}${shown}`
@@ -75,18 +81,49 @@ export function jsonPhrase(difference: Difference): string {
 }
 
 const maxFileLength = 65_536
-const maxJsonPhrases = 3
+const maxDocumentPhrases = 3
 
-/** Compares two versions of a JSON document on one line. The list is empty for other text. */
-export function oneLineJsonChange(before: unknown, after: unknown) {
-  const isCandidate = (text: unknown) =>
-    typeof text === 'string' && text.length <= maxFileLength && /^[{[].*[\]}]\s*$/.test(text)
-  const versions =
-    isCandidate(before) && isCandidate(after)
-      ? [before, after].map((text) => parseContainer(String(text)))
-      : [undefined]
-  const found = versions.includes(undefined) ? [] : differences(versions[0], versions[1], [], maxJsonPhrases + 1)
-  return { versions, found: found.length > maxJsonPhrases ? [] : found }
+/** The phrases for the changes inside a document. There is at least one. */
+export function documentPhrases({ found, hasOtherComments }: DocumentChange, phraseOf = jsonPhrase): string[] {
+  if (found.length === 0) return [hasOtherComments ? 'only comments or the layout changed' : 'only the layout changed']
+  // Hidden names can make phrases equal, and each of them is still a change.
+  const equal = groupBy(found.map(phraseOf), (phrase) => phrase)
+  const phrases = [...equal].map(([phrase, { length }]) => (length === 1 ? phrase : `${phrase} (${length} times)`))
+  return hasOtherComments ? [...phrases, 'comments changed'] : phrases
+}
+
+/** Joins the phrases about one entry or annotation, which is only a part of a summary. */
+function joinInner(phrases: readonly string[], isPartial = false): string {
+  const rest = phrases.length - maxDocumentPhrases
+  const more = rest > 0 ? ` and ${isPartial ? 'at least ' : ''}${rest} more` : ''
+  return phrases.slice(0, maxDocumentPhrases).join(', ') + more
+}
+
+function documentPhrase({ document }: Difference): string | null {
+  const change = document?.()
+  return change ? joinInner(documentPhrases(change), change.isPartial) : null
+}
+
+/** Names the changed settings of a text file. Other lines are only counted. */
+export function settingPhrases(before: string, after: string): string[] {
+  const { removed, added } = changedLines(before, after)
+  const [from, to] = [removed, added].map((lines) =>
+    groupBy(
+      lines.filter(({ value }) => value),
+      ({ path }) => path,
+    ),
+  )
+  const phrases = [...new Set([...(to?.keys() ?? []), ...(from?.keys() ?? [])])].map((path) => {
+    const [was = [], is = []] = [from?.get(path), to?.get(path)]
+    if (is.length === 0) return `${path} removed`
+    // An inline table or a comment is not the value of one setting.
+    const isPlain = [...was, ...is].every(({ value }) => !/[\s{[]/.test(value ?? ''))
+    const shown = isPlain && was.length <= 1 && is.length === 1 ? arrow(was[0]?.value, is[0]?.value) : null
+    return `${path} ${shown ?? (was.length === 0 ? 'added' : 'changed')}`
+  })
+  const others = Math.max(...[removed, added].map((lines) => lines.filter(({ value }) => value === null).length))
+  if (others > 0) phrases.push(`${others} ${others === 1 ? 'line' : 'lines'} changed`)
+  return phrases
 }
 
 const containerLists = new Set(['containers', 'initContainers', 'ephemeralContainers'])
@@ -141,7 +178,7 @@ function imagePhrase({ before, after }: Difference, container: string): string {
   if (repositoryBefore === repositoryAfter && tagBefore !== undefined && tagAfter !== undefined) {
     return `image ${container}: ${tagBefore.slice(0, maxQuoted)} → ${tagAfter.slice(0, maxQuoted)}`
   }
-  const fullName = (image: unknown) => String(image ?? 'unset').slice(0, 100)
+  const fullName = (image: unknown) => String(image ?? 'unset').slice(0, maxImageLength)
   return `image ${container}: ${fullName(old)} → ${fullName(fresh)}`
 }
 
@@ -152,14 +189,15 @@ function entryPhrase(difference: Difference): string {
   const { before, after } = difference
   if (before === undefined || after === undefined) return `key ${name} ${verb(difference)}`
   if (difference.path[0] === 'binaryData') return `key ${name} changed`
-  const { found } = oneLineJsonChange(before, after)
-  if (found.length > 0) return `key ${name}: ${found.map(jsonPhrase).join(', ')}`
+  const inner = documentPhrase(difference)
+  if (inner !== null) return `key ${name}: ${inner}`
   const shown = arrow(before, after)
   if (shown !== null) return `${name} ${shown}`
   const line = changedLine(String(before), String(after))
-  if (line === null) return `key ${name} changed`
-  const quoted = arrow(line.before, line.after)
-  return quoted === null ? `key ${name} changed` : `key ${name}: ${quoted}`
+  const quoted = line && arrow(line.before, line.after)
+  if (quoted !== null) return `key ${name}: ${quoted}`
+  const settings = isEditedInPlace(String(before), String(after)) ? settingPhrases(String(before), String(after)) : []
+  return settings.length === 0 ? `key ${name} changed` : `key ${name}: ${joinInner(settings)}`
 }
 
 /** Returns the only changed line, or null if the line counts differ or several lines changed. */
@@ -186,8 +224,12 @@ const namedOnly = new Set([
   'ownerReferences',
 ])
 
+/** Whether a difference inside a document leaves no value. YAML keeps the notation of its empty values. */
+export const isRemoval = ({ after }: Difference): boolean =>
+  after === undefined || after === null || after === '' || after === 'null' || after === '""'
+
 /** Whether the phrase of a difference can quote a value that the new version does not replace with another. */
-export function mayQuoteRemoved({ path, before, after }: Difference): boolean {
+export function mayQuoteRemoved({ path, before, after, document }: Difference): boolean {
   if (before === undefined) return false
   if (after === undefined || after === null || after === '') {
     const isPlainField = typeof before !== 'object' && !['metadata', 'data', 'binaryData'].includes(path[0] ?? '')
@@ -196,7 +238,7 @@ export function mayQuoteRemoved({ path, before, after }: Difference): boolean {
     if (after === undefined && !isPlainField && namedOnly.has(path.at(-2) ?? '')) return false
     return path.at(-1)?.startsWith('[') === true || quote(before) !== null
   }
-  if (path[0] === 'data' && oneLineJsonChange(before, after).found.some((one) => (one.after ?? '') === '')) return true
+  if (document?.()?.found.some(isRemoval)) return true
   const isShorterFile =
     path[0] === 'data' && typeof before === 'string' && typeof after === 'string' && after.length < before.length
   return isShorterFile && changedLine(before, after)?.after === ''

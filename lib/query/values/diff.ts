@@ -13,9 +13,11 @@ import { comparableVersions } from '../../history/values/comparableVersions'
 import { leaseDifference } from '../../history/values/leaseDifference'
 import { redactedEntries, redactedText } from '../../history/values/redactedText'
 import { stepLimit, structuralDiff } from '../../history/values/structuralDiff'
+import { plainText } from '../../kubernetes/decode/plainText'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/withoutNoise'
+import { changedDocuments } from './changedDocuments'
 import { keyInNamespace } from './counterparts'
 import { printForComparison, withSortedFields } from './printForComparison'
 import { type DiffSide, unifiedDiff } from './unifiedDiff'
@@ -30,6 +32,8 @@ interface Side {
   readonly language: DiffResult['language'] | null
   readonly object: unknown
   readonly redacted: boolean
+  /** The text of a plain key as it is stored. */
+  readonly source?: string | null
 }
 
 /** Compares one key at two points in history. Rejects with NOT_FOUND if it has no version at either. */
@@ -87,6 +91,10 @@ async function compareVersions(scope: Scope, input: InputOf<'diff'>, isOnlyEdit:
   const maySort = language === 'json' && steps.length > 0 && !truncated && removedLines(written) > 1
   const sorted = maySort ? compare(withSortedFields(before.text), withSortedFields(after.text)) : written
   const { simplified, ...shown } = removedLines(sorted) < removedLines(written) ? sorted : written
+  const isWhole = steps.length === 0 && noise.length === 0
+  const documents = changedDocuments(
+    isWhole ? [{ path: '', op: 'replace', before: before.source, after: after.source }] : changes,
+  )
   const lease = leaseDifference(old.row, now.row)
   if (isApproximate) addCaveat(scope, 'retention', approximateDiffNote)
   if (simplified) addCaveat(scope, 'limit', simplifiedDiffNote)
@@ -96,6 +104,7 @@ async function compareVersions(scope: Scope, input: InputOf<'diff'>, isOnlyEdit:
     ...shown,
     language,
     changes,
+    ...(documents.length > 0 && { documents }),
     ...(lease && { lease }),
     ...(rows.some((row) => row?.isSealed && row.op !== 'delete') && { sealed: true }),
     ...(to?.isIncomparable && { incomparable: true }),
@@ -142,7 +151,8 @@ function sideOf(
   const shown = { ...presented, object: hidden.status ? withoutStatus(object) : object }
   const printed = printForComparison(withoutNoiseText(hidden.noise, shown))
   const text = printed.text.length > maxDisplayBytes ? printed.text.slice(0, maxDisplayBytes) : printed.text
-  return { end, text, language: printed.language, object: shown.object, redacted: false }
+  const source = presented.encoding === 'kubernetes' ? null : plainText(row.value)
+  return { end, text, language: printed.language, object: shown.object, redacted: false, source }
 }
 
 const absent = { revision: null, at: null, exists: false }

@@ -16,9 +16,9 @@ it.each([
   ],
   ['one\ntwo\n', 'two\none\n', '2 lines changed'],
   ['password: hunter1\n', 'password: hunter2\n', 'password changed'],
-  ['password: |\n  hunter1\n', 'password: |\n  hunter2\n', '1 line changed'],
-  ['tokens:\n- ada: hunter1\n', 'tokens:\n- ada: hunter2\n', 'tokens.ada changed'],
-  ['- name: PASSWORD\n  value: hunter1\n', '- name: PASSWORD\n  value: hunter2\n', 'value changed'],
+  ['password: |\n  hunter1\n', 'password: |\n  hunter2\n', 'password changed'],
+  ['tokens:\n- ada: hunter1\n', 'tokens:\n- ada: hunter2\n', 'tokens[0].ada changed'],
+  ['- name: PASSWORD\n  value: hunter1\n', '- name: PASSWORD\n  value: hunter2\n', '[PASSWORD].value changed'],
   ['db = {pw="hunter1"}\n', 'db = {pw="hunter2"}\n', 'db changed'],
   ['aHVudGVyMQ==\n', 'aHVudGVyMg==\n', '1 line changed'],
 ])('summarizes the change from %j to %j', (before, after, summary) => {

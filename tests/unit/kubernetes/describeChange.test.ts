@@ -494,7 +494,7 @@ describe('plain keys', () => {
       'spec',
       'a.b 1 → 2, c[1] unset → 3',
     ],
-    ['reformatted JSON', { key, before: '{"a":1}', after: '{"a": 1}' }, 'spec', 'laid out differently, same JSON'],
+    ['reformatted JSON', { key, before: '{"a":1}', after: '{"a": 1}' }, 'spec', 'only the layout changed'],
     [
       'a credential in JSON',
       { key, before: '{"password":"a"}', after: '{"password":"b"}' },

@@ -1,14 +1,14 @@
 'use client'
 
-import { useMemo } from 'react'
+import { useMemo, useState } from 'react'
 import { plural } from '@/app/_client/format'
 import type { DiffResponse } from '@/lib/contract'
-import { incomparableNote, leaseNote } from '@/lib/format/diffNotes'
+import { documentNote, incomparableNote, leaseNote } from '@/lib/format/diffNotes'
 import { DiffNotes } from '../object/DiffNotes'
 import { parseUnified } from '../object/prepareLines'
 import { HighlightedWords } from './HighlightedWords'
 import { prepareEntries } from './prepareEntries'
-import { prepareFields, redactedSizes, withBinaryField } from './prepareFields'
+import { type FieldChange, isEdit, prepareFields, prepareValues, redactedSizes, withBinaryField } from './prepareFields'
 import { RedactedEntries } from './RedactedEntries'
 import { lineWordDiff, type WordPart } from './wordDiff'
 
@@ -17,12 +17,64 @@ const MAX_LINE_CHARS = 600
 
 /** Lists the changed fields with their old and new values. For a value without fields, lists the changed lines. */
 export function FieldList({ diff, moreHref }: { diff: DiffResponse; moreHref: string }) {
+  const [showsText, setShowsText] = useState(false)
+  const documents = diff.documents ?? []
+  const others = useMemo(() => withoutDocuments(diff), [diff])
+  const rest = showsText ? diff : others
   return (
     <>
-      <Differences diff={diff} moreHref={moreHref} />
+      {!showsText && <DocumentDiffs documents={documents} />}
+      {rest !== null && <Differences diff={rest} moreHref={moreHref} />}
+      {documents.length > 0 && (
+        <p className="field-more">
+          <button type="button" className="link" onClick={() => setShowsText(!showsText)}>
+            {showsText ? 'Compare by structure' : 'Compare as text'}
+          </button>
+        </p>
+      )}
       {diff.lease && <p className="field-more">{leaseNote(diff.lease)}</p>}
       {diff.incomparable && <p className="field-more dim">{incomparableNote}</p>}
     </>
+  )
+}
+
+/** Null if the documents are all that a user changed. */
+function withoutDocuments(diff: DiffResponse): DiffResponse | null {
+  const { documents } = diff
+  if (documents === undefined) return diff
+  const changes = diff.changes.filter(({ path }) => !documents.some((one) => one.path === path))
+  return changes.some(isEdit) ? { ...diff, changes } : null
+}
+
+/** The changes inside the texts that are JSON or YAML. */
+export function DocumentDiffs({ documents }: { documents: NonNullable<DiffResponse['documents']> }) {
+  return documents.map((document) => {
+    const { fields, more } = prepareValues(document.changes)
+    const note = documentNote(document)
+    const title = `In ${document.path || 'the value'}`
+    return (
+      <section key={document.path} className="document-diff" aria-label={title}>
+        <h3>{title}</h3>
+        <FieldRows fields={fields} />
+        {more > 0 && <p className="field-more dim">and {plural(more, 'more field')}</p>}
+        {note !== null && <p className="field-more">{note}</p>}
+      </section>
+    )
+  })
+}
+
+function FieldRows({ fields }: { fields: readonly FieldChange[] }) {
+  if (fields.length === 0) return null
+  return (
+    <div className="field-diff">
+      {fields.map(({ path, before, after }, index) => (
+        <div key={index}>
+          <p title={path}>{path}</p>
+          {before !== null && <Removed parts={before} />}
+          {after !== null && <Added parts={after} />}
+        </div>
+      ))}
+    </div>
   )
 }
 
@@ -51,17 +103,7 @@ function Fields({ diff: { changes, language, truncated }, moreHref }: { diff: Di
           ? 'Only server-managed fields changed'
           : `${atLeast}${plural(count, 'field')} changed`}
       </h3>
-      {fields.length > 0 && (
-        <div className="field-diff">
-          {fields.map(({ path, before, after }, index) => (
-            <div key={index}>
-              <p title={path}>{path}</p>
-              {before !== null && <Removed parts={before} />}
-              {after !== null && <Added parts={after} />}
-            </div>
-          ))}
-        </div>
-      )}
+      <FieldRows fields={fields} />
       {more > 0 && (
         <p className="field-more">
           <a className="link" href={moreHref}>

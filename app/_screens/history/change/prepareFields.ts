@@ -36,6 +36,14 @@ export function prepareFields(changes: DiffResponse['changes']): FieldChanges {
   const important = edits.length > 0 ? edits : own
   // If only server-managed fields changed, list them anyway, except for `managedFields`.
   const listed = important.length === 0 ? changes.filter(({ path }) => !path.includes('managedFields')) : important
+  return { ...prepareValues(listed), count: listed.length, unimportant: changes.length - listed.length }
+}
+
+export const isEdit = (change: DiffResponse['changes'][number]): boolean =>
+  !serverManagedPath.test(change.path) && withoutLastApplied(change).length > 0
+
+/** Leaves no field out as server-managed, which the fields inside a document never are. */
+export function prepareValues(listed: DiffResponse['changes']): Pick<FieldChanges, 'fields' | 'more'> {
   return {
     fields: listed.slice(0, MAX_FIELDS).flatMap(({ path, op, before, after }) => {
       const lines = changedLines(path || 'value', before, after)
@@ -45,8 +53,6 @@ export function prepareFields(changes: DiffResponse['changes']): FieldChanges {
       const now = op === 'remove' ? null : excerpt(valueText(after), 0)
       return { path: path || 'value', before: unhighlighted(old), after: unhighlighted(now) }
     }),
-    count: listed.length,
-    unimportant: changes.length - listed.length,
     more: Math.max(0, listed.length - MAX_FIELDS),
   }
 }

@@ -18,6 +18,7 @@ import { hasCaveat } from '@/lib/contract/plain'
 import { writerOf } from '@/lib/format/author'
 import { hasVersion } from '@/lib/format/changeLabels'
 import { incomparableNote, leaseNote } from '@/lib/format/diffNotes'
+import { DocumentDiffs } from '../change/FieldList'
 import { prepareEntries } from '../change/prepareEntries'
 import { redactedSizes } from '../change/prepareFields'
 import { RedactedEntries } from '../change/RedactedEntries'
@@ -112,6 +113,11 @@ function Comparison({ cluster, named, versions, selection, seeking }: DiffPanelP
       <ScopeCaveats />
       {isDiffMode && diff?.lease && <p className="diff-note">{leaseNote(diff.lease)}</p>}
       {control && <div className="diff-note">{control}</div>}
+      {isCurrent && diff?.documents && (
+        <div className="diff-documents">
+          <DocumentDiffs documents={diff.documents} />
+        </div>
+      )}
       <div className="diff-body" data-old={query.isPlaceholderData}>
         {selection.compared.missing && !seeking ? (
           <UnknownState title="A version in the URL is not recorded">Choose a version from the list.</UnknownState>

@@ -129,8 +129,8 @@ const builtIn = (resource: string, kind: string, content: object): Version => [
 ]
 
 it.each([
-  ['key values.yaml: value changed', password, 'Pear-Tree-70', 'Pear-Tree-71'],
-  ['key values.yaml: value changed', password, '70', '71'],
+  ['key values.yaml: […].value changed', password, 'Pear-Tree-70', 'Pear-Tree-71'],
+  ['key values.yaml: […].value changed', password, '70', '71'],
   ['key paymentKey changed', (paymentKey) => configMap({ paymentKey }), '70', '71'],
   ['key values.yaml: db.timeout 30s → 1m30s', (text) => file(`db:\n  timeout: ${text}\n`), '30s', '1m30s'],
   ['key values.yaml: db.host changed', (text) => file(`db:\n  host: ${text}\n`), 'a', 'b'],
@@ -178,7 +178,7 @@ it('keeps recognizable credentials out of the stored summary too', async () => {
   ])
   expect((await fired()).map(({ summary }) => summary).sort()).toEqual([
     'key paymentKey changed',
-    'key values.yaml changed',
+    'key values.yaml: [DB_PASSWORD].value changed',
   ])
 })
 
