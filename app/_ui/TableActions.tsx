@@ -1,6 +1,6 @@
 'use client'
 
-import { memo, type ReactNode, useCallback, useEffect, useState } from 'react'
+import { memo, type ReactNode, useCallback, useEffect, useMemo, useState } from 'react'
 import { copyText } from '@/app/_client/copyText'
 import { plural } from '../_client/format'
 import { IconButton } from './Button'
@@ -73,9 +73,9 @@ function textOf<T>(column: Column<T>, row: T): string {
 /** The column selection is a personal preference, so it is kept in localStorage instead of the URL. */
 export function useHiddenColumns<T>(id: string, columns: readonly Column<T>[]) {
   const key = `etcdscope.columns.${id}`
-  const [hidden, setHidden] = useState<readonly string[]>(() =>
-    columns.filter((c) => c.optional === true).map((c) => c.id),
-  )
+  // The default follows the columns, which can depend on the rows.
+  const byDefault = useMemo(() => columns.filter((c) => c.optional === true).map((c) => c.id), [columns])
+  const [hidden, setHidden] = useState<readonly string[] | null>(null)
   useEffect(() => {
     const kept = window.localStorage.getItem(key)
     if (kept !== null) setHidden(kept.split(',').filter((one) => one !== ''))
@@ -87,5 +87,5 @@ export function useHiddenColumns<T>(id: string, columns: readonly Column<T>[]) {
     },
     [key],
   )
-  return [hidden, keep] as const
+  return [hidden ?? byDefault, keep] as const
 }

@@ -2,7 +2,9 @@ import type { Change } from '../contract'
 import { foundLater } from '../format/changeLabels'
 import { estimatedMark, estimatedTimeMeaning } from '../format/estimatedTime'
 import { matchedLine } from '../format/matchedLine'
+import { shortSummary } from '../format/shortSummary'
 import { formatTimestamp, zoneOffsetMs } from '../format/units'
+import { formatObject } from './objectKey'
 import type { TerminalColumn } from './terminal/table'
 import type { Tone } from './terminal/terminal'
 
@@ -24,13 +26,22 @@ export const timeColumn = {
     atSource === 'bound' ? `${estimatedMark} ${estimatedTimeMeaning}` : null,
 } satisfies TerminalColumn<Timed>
 
+export const objectColumn: TerminalColumn<Parameters<typeof formatObject>[0]> = {
+  head: 'OBJECT',
+  text: formatObject,
+  minWidth: 20,
+  cut: 'start',
+  keptPart: ({ namespace }) => (namespace === null ? '' : `/${namespace}/`),
+}
+
 /** The mark comes first, because a narrow screen cuts the end. */
 export const changeColumn: TerminalColumn<Change> = {
   head: 'CHANGE',
   text: ({ summary, match, origin }) =>
-    `${origin === 'resync' ? `[${foundLater.label}] ` : ''}${match === undefined ? summary : matchedLine(match)}`,
+    `${origin === 'resync' ? `[${foundLater.label}] ` : ''}${match === undefined ? shortSummary(summary) : matchedLine(match)}`,
   note: ({ origin }) => (origin === 'resync' ? `[${foundLater.label}] ${foundLater.meaning}` : null),
   tone: changeTone,
+  cut: 'summary',
   minWidth: 20,
 }
 

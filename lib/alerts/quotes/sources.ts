@@ -1,6 +1,7 @@
 import type { ApplicationCheck, QuoteSource } from '../../contract'
 import { bytesOfText } from '../../core/text/keyBytes'
 import { diagnose } from '../../explain/diagnose'
+import { shortSummary } from '../../format/shortSummary'
 import { summarySuffix } from '../../format/summarySuffix'
 import { checksAt } from '../../history/applications/checks'
 import { profilesOf } from '../../history/applications/profilesOf'
@@ -30,7 +31,9 @@ export const sourceReaders: { readonly [Type in QuoteSource['type']]: ReadSource
     return mapInBatches(await changesOf(context, sources), async (row) => {
       if (row === undefined) return null
       const stored = isSent ? forMessage('summary', row.summary ?? '') : (row.summary ?? '')
-      const text = withValues || summarySuffix(stored) === '' ? stored : await messageSummaryOf(reader, cluster, row)
+      const whole = withValues || summarySuffix(stored) === '' ? stored : await messageSummaryOf(reader, cluster, row)
+      // Only what the message may contain is shortened, because a part of a token no longer looks like one.
+      const text = shortSummary(whole)
       return { text, suffix: summarySuffix(text), name: row.name ?? '' }
     })
   },

@@ -2,10 +2,9 @@ import { type Change, filterWaitMs, type ResponseOf, significancesOfPeople } fro
 import { badRequest } from '../../core/errors'
 import { parseInstant, timeOf } from '../../core/time/instant'
 import { authorOrManager } from '../../format/author'
-import { changeColumn, timeColumn, unknownAuthorsNote } from '../changeColumns'
+import { changeColumn, objectColumn, timeColumn, unknownAuthorsNote } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { followChanges, requestFeed } from '../followChanges'
-import { formatObject } from '../objectKey'
 import { allPages, firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { RewrittenKeys } from '../rewrittenKeys'
@@ -223,7 +222,7 @@ const columns: readonly TerminalColumn<Change>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   { head: 'AUTHOR', text: authorOrManager, wideOnly: true, minWidth: 9 },
-  { head: 'OBJECT', text: formatObject, minWidth: 20, cut: 'start' },
+  objectColumn,
   changeColumn,
 ]
 

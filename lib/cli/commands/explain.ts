@@ -12,6 +12,7 @@ import {
   stepText,
 } from '../../format/explanation'
 import { sh } from '../../format/shellQuote'
+import { shortSummary } from '../../format/shortSummary'
 import { timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
@@ -111,5 +112,5 @@ const changeColumns: readonly TerminalColumn<Explanation['recentChanges'][number
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   { head: 'OBJECT', text: ({ resource, name }) => `${resource}/${name}`, minWidth: 20 },
   { head: 'AUTHOR', text: authorOrManager, minWidth: 12 },
-  { head: 'CHANGE', text: ({ summary }) => summary, minWidth: 20 },
+  { head: 'CHANGE', text: ({ summary }) => shortSummary(summary), minWidth: 20 },
 ]

@@ -12,13 +12,17 @@ export interface TerminalColumn<Row> {
   readonly align?: 'end'
   /** The width to which the column may be truncated on a narrow screen. Without it, the column is never truncated. */
   readonly minWidth?: number
-  /** Truncates the start instead of the end, because keys differ at their end. */
-  readonly cut?: 'start'
+  /** Keys differ at their end, so they lose their `start`. A `summary` of one field keeps the end of its new value. */
+  readonly cut?: 'start' | 'summary'
+  /** A part of the text that is never truncated, such as a namespace. */
+  readonly keptPart?: (row: Row) => string
   /** Hides the column on screens narrower than 100 characters, to leave space for the others. */
   readonly wideOnly?: boolean
 }
 
 const columnGap = '  '
+/** How much of the text remains around a `keptPart`. */
+const minRestWidth = 10
 const minWideColumns = 100
 /** The maximum width to which a column is padded in a file or a pipe. */
 const maxPaddedWidth = 50
@@ -31,6 +35,7 @@ export class Table<Row> {
   readonly #columns: readonly TerminalColumn<Row>[]
   readonly #terminal: Pick<Terminal, 'columns' | 'paint'>
   readonly #widest: number[]
+  readonly #narrowest: (number | undefined)[]
   readonly #notes = new Set<string>()
   #hasPrintedHeader = false
 
@@ -39,6 +44,7 @@ export class Table<Row> {
     this.#columns = columns.filter(({ wideOnly }) => isWide || wideOnly !== true)
     this.#terminal = terminal
     this.#widest = this.#columns.map(({ head }) => stringWidth(head))
+    this.#narrowest = this.#columns.map(({ minWidth }) => minWidth)
   }
 
   /** Formats rows. The first output includes the header. */
@@ -50,8 +56,16 @@ export class Table<Row> {
         this.#widest[i] = Math.max(this.#widest[i] ?? 0, stringWidth(text))
       })
     }
-    const widths = fitWidths(this.#widest, this.#columns, this.#terminal.columns)
-    const lines = rows.map((row, r) => this.#line(cells[r] ?? [], widths, (column) => column.tone?.(row) ?? null))
+    const kept = rows.map((row) => this.#columns.map(({ keptPart }) => visibleText(keptPart?.(row) ?? '')))
+    for (const line of kept) {
+      line.forEach((part, i) => {
+        if (part !== '') this.#narrowest[i] = Math.max(this.#narrowest[i] ?? 0, stringWidth(part) + minRestWidth)
+      })
+    }
+    const widths = fitWidths(this.#widest, this.#narrowest, this.#terminal.columns)
+    const lines = rows.map((row, r) =>
+      this.#line(cells[r] ?? [], widths, (column) => column.tone?.(row) ?? null, kept[r]),
+    )
     if (!this.#hasPrintedHeader)
       lines.unshift(
         this.#line(
@@ -76,12 +90,15 @@ export class Table<Row> {
     cells: readonly string[],
     widths: readonly number[],
     toneOf: (column: TerminalColumn<Row>) => Tone | null,
+    keptParts: readonly string[] = [],
   ): string {
     const last = this.#columns.length - 1
     return this.#columns
       .map((column, i) => {
         const isCut = this.#terminal.columns !== null
-        const text = isCut ? cutTo(cells[i] ?? '', widths[i] ?? 0, column.cut) : (cells[i] ?? '')
+        const text = isCut
+          ? cutAround(cells[i] ?? '', keptParts[i] ?? '', widths[i] ?? 0, column.cut)
+          : (cells[i] ?? '')
         const spaces = ' '.repeat(Math.max(0, (widths[i] ?? 0) - stringWidth(text)))
         const painted = this.#terminal.paint(toneOf(column), text)
         if (column.align === 'end') return spaces + painted
@@ -102,9 +119,9 @@ export async function writeRows<Row>(
 }
 
 /** Shrinks the truncatable columns to fit the screen, always starting with the one that has the most spare width. */
-function fitWidths<Row>(
+function fitWidths(
   widest: readonly number[],
-  columns: readonly TerminalColumn<Row>[],
+  narrowest: readonly (number | undefined)[],
   screen: number | null,
 ): number[] {
   // In a file, one long name overflows its column instead of widening every line.
@@ -112,7 +129,7 @@ function fitWidths<Row>(
   const widths = [...widest]
   const total = () => widths.reduce((sum, width) => sum + width, columnGap.length * (widths.length - 1))
   for (let excess = total() - screen; excess > 0; excess--) {
-    const spare = widths.map((width, i) => width - Math.max(columns[i]?.minWidth ?? width, 1))
+    const spare = widths.map((width, i) => width - Math.max(narrowest[i] ?? width, 1))
     const maxSpare = Math.max(...spare)
     if (maxSpare <= 0) return widths
     const at = spare.indexOf(maxSpare)
@@ -121,11 +138,26 @@ function fitWidths<Row>(
   return widths
 }
 
+/** Truncates the text before and after `kept`. The part after it gets two thirds of the room. */
+function cutAround(text: string, kept: string, width: number, cut?: 'start' | 'summary'): string {
+  const at = kept === '' ? -1 : text.indexOf(kept)
+  if (at === -1) return cutTo(text, width, cut)
+  const rest = text.slice(at + kept.length)
+  const room = width - stringWidth(kept)
+  const start = cutTo(text.slice(0, at), Math.max(Math.ceil(room / 3), room - stringWidth(rest)))
+  return start + kept + cutTo(rest, room - stringWidth(start), cut)
+}
+
 const graphemes = new Intl.Segmenter()
 
 /** Truncates text to a display width, with `…` in place of the removed part. */
-export function cutTo(text: string, width: number, cut?: 'start'): string {
+export function cutTo(text: string, width: number, cut?: 'start' | 'summary'): string {
   if (stringWidth(text) <= width) return text
+  // Without its middle, a list of changes would pair an old value with the wrong new one.
+  if (cut === 'summary' && text.includes(' → ') && !text.includes(', ')) {
+    const start = cutTo(text, Math.ceil(width / 3)).slice(0, -1)
+    return start + cutTo(text, width - stringWidth(start), 'start')
+  }
   const parts = [...graphemes.segment(text)].map(({ segment }) => segment)
   if (cut === 'start') parts.reverse()
   const kept: string[] = []

@@ -5,6 +5,7 @@ import { isGuarded } from '../../contract/history/presets'
 import { releaseIn } from '../../explain/rules/release'
 import type { ObjectChange } from '../../explain/version'
 import { ranks } from '../../format/operationOrder'
+import { shortSummary } from '../../format/shortSummary'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { isHook as hasHookAnnotation } from '../../kubernetes/decode/hook'
 import { isGone, labelsOf } from '../../kubernetes/dependencies/paths'
@@ -23,7 +24,7 @@ export function importanceOf(change: ObjectChange, isByHelm: boolean) {
   return {
     rank: ranks.indexOf(isHook ? 'hook' : releaseIn(change.row) === null ? kind : 'record'),
     ...(isHook && { isHook }),
-    ...(lead !== undefined && { lead: truncateSummary(lead, maxLeadLength) }),
+    ...(lead !== undefined && { lead: truncateSummary(shortSummary(lead), maxLeadLength) }),
     ...versions,
   }
 }

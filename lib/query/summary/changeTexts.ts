@@ -3,6 +3,7 @@ import { printKey } from '../../core/text/printedKey'
 import { authorOf } from '../../format/author'
 import { helmReleaseOf } from '../../format/helmRelease'
 import { kindLabelOfResource } from '../../format/kindLabel'
+import { shortSummary } from '../../format/shortSummary'
 import { formatCount } from '../../format/units'
 import { messageSummaryOf } from '../../history/changes/messageSummaryOf'
 import { forMessage } from '../../kubernetes/redact/forMessage'
@@ -29,7 +30,7 @@ export function objectsTitle(rows: readonly Named[], maxNamed = 1): string {
 export async function summaryOf({ scope, cluster, withValues }: Source, row: ChangeRow): Promise<string> {
   const release = helmReleaseOf(row)
   if (release !== null) return `Helm revision ${release.version}`
-  return withValues ? (row.summary ?? '') : messageSummaryOf(scope.reader, cluster, row)
+  return shortSummary(withValues ? (row.summary ?? '') : await messageSummaryOf(scope.reader, cluster, row))
 }
 
 /** For a field manager or a reason, which their writer can choose freely. */

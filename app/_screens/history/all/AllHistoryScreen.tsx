@@ -25,6 +25,7 @@ import { useFolding } from '../log/useFolding'
 import { useLog } from '../log/useLog'
 import { useNamedEdits } from '../log/useNamedEdits'
 import { useFilledList } from '../log/useReadPastNoise'
+import { useUniformHidden } from '../log/useUniformHidden'
 import '../history.css'
 
 const FIRST_PAGE_SIZE = 100
@@ -41,10 +42,7 @@ const clusterColumn: Column<LogRow> = {
   text: clusterOf,
 }
 /** Drops `op` and `manager` to make room for the cluster column. A cluster's own history page still shows both. */
-const columns = changeColumns
-  .filter(({ id }) => id !== 'op' && id !== 'manager')
-  .toSpliced(1, 0, clusterColumn)
-  .map((column) => (column.id === 'revision' ? { ...column, optional: true } : column))
+const offered = changeColumns.filter(({ id }) => id !== 'op' && id !== 'manager').toSpliced(1, 0, clusterColumn)
 
 /** Shows the change logs of all clusters, merged into one list. */
 export function AllHistoryScreen() {
@@ -75,6 +73,7 @@ export function AllHistoryScreen() {
     const newest = clusters.find(({ name }) => name === change.cluster)?.epoch ?? 1
     goTo(screenHref(change.cluster ?? '', 'history', { at: formatChangeId(change, newest) }, shared))
   }
+  const columns = useUniformHidden(offered, items)
   return (
     <div className="stack history">
       {label.length > 0 && (

@@ -6,7 +6,7 @@ import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { printKeyName } from '@/lib/core/text/printedKey'
 import { authorOf, certaintyText, writerOf } from '@/lib/format/author'
 import { estimatedMark, estimatedTimeText } from '@/lib/format/estimatedTime'
-import { objectNameParts } from '../objectNames'
+import { type ObjectNameParts, objectNameParts } from '../objectNames'
 
 const opMarks = {
   create: { sign: '+', word: 'created' },
@@ -31,12 +31,27 @@ export function ObjectName({
 }: {
   change: Pick<Change, 'key' | 'keyBase64' | 'resource' | 'namespace' | 'name'>
 }) {
-  const { kind, name, where } = objectNameParts(change)
   return (
     <span className="object-name" title={printKeyName(change)}>
-      {kind !== null && <span className="dim">{kind} </span>}
-      <b className={kind === null ? 'mono' : undefined}>{name}</b>
-      {where !== null && <span className="dim"> {where}</span>}
+      <NameParts {...objectNameParts(change)} />
+    </span>
+  )
+}
+
+/** In a table, a long name is cut off, and the namespace moves to a second line instead. */
+export function NameParts({ kind, name, where }: ObjectNameParts) {
+  return (
+    <span className="name-parts">
+      <span>
+        {kind && <span className="dim">{kind} </span>}
+        <b className={kind === null ? 'mono' : undefined}>{name}</b>
+      </span>
+      {where !== null && (
+        <>
+          {' '}
+          <span className="dim">{where}</span>
+        </>
+      )}
     </span>
   )
 }

@@ -32,6 +32,7 @@ import { useFolding } from './useFolding'
 import type { HistogramResult } from './useHistogram'
 import type { ChangeLogState } from './useLog'
 import { useFilledList } from './useReadPastNoise'
+import { useUniformHidden } from './useUniformHidden'
 
 interface ChangesPanelProps {
   readonly cluster: string
@@ -72,11 +73,12 @@ export function ChangesPanel(props: ChangesPanelProps) {
   const { fold, toggle } = useFolding(hasMore, named, selectedId)
   const pastNoise = useFilledList(log)
   const hasPanel = selected !== null
-  const columns = useMemo(() => {
+  const offered = useMemo(() => {
     const all = hasAuthors ? columnsWithAuthor : hasKubernetes ? columnsWithoutAuthor : plainKeyColumns
     // The panel of a change shows its type and revision, and leaves too little room for them beside the authors.
     return hasPanel && hasKubernetes ? all.filter(({ id }) => id !== 'change' && id !== 'revision') : all
   }, [hasAuthors, hasKubernetes, hasPanel])
+  const columns = useUniformHidden(offered, query.data?.items)
   return (
     <Panel
       className={isToday ? 'history-log history-today' : 'history-log'}

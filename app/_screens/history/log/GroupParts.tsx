@@ -7,6 +7,7 @@ import { groupBy } from '@/lib/core/groupBy'
 import { type ChangeEntry, countObjects, heartbeatLines } from '@/lib/format/changeEntries'
 import { sharedBranch } from '@/lib/format/operationName'
 import { isMinor, mostImportantFirst, versionsOfOperation } from '@/lib/format/operationOrder'
+import { shortSummary } from '@/lib/format/shortSummary'
 import { objectNameParts } from '../objectNames'
 import { SyncedAt } from './OperationParts'
 import type { useReadPastNoise } from './useReadPastNoise'
@@ -76,10 +77,10 @@ function drainText(changes: readonly Change[]): string {
 export function GroupSummary({ entry, isMinimum }: { entry: ChangeEntry; isMinimum: boolean }) {
   const { head, detail } = groupText(entry, isMinimum)
   return (
-    <span title={head + detail}>
+    <span className="group-summary" title={head + detail}>
       {entry.kind === 'operation' && <SyncedAt changes={entry.changes} />}
       <b>{head}</b>
-      <span className="mid">{detail}</span>
+      <span className="mid">{shortSummary(detail)}</span>
     </span>
   )
 }

@@ -7,7 +7,7 @@ import { printKeyName } from '@/lib/core/text/printedKey'
 import { authorOf } from '@/lib/format/author'
 import { foundLater, typeHint, typeLabelOf } from '@/lib/format/changeLabels'
 import { matchedLine } from '@/lib/format/matchedLine'
-import { ChangeSummary, ChangeTime, Manager, ObjectName, OpMark, Writer } from '../change/ChangeParts'
+import { ChangeSummary, ChangeTime, Manager, NameParts, ObjectName, OpMark, Writer } from '../change/ChangeParts'
 import { objectTitle } from '../objectNames'
 import { GroupSummary, groupNameParts } from './GroupParts'
 import type { GroupRow, LogRow } from './prepareRows'
@@ -39,15 +39,13 @@ function column({
 const writerColumns = ['manager', 'by']
 
 function GroupName({ entry, isOpen }: GroupRow) {
-  const { kind, name, where } = groupNameParts(entry)
+  const parts = groupNameParts(entry)
   return (
-    <span className="object-name group-name" title={name}>
+    <span className="object-name group-name" title={parts.name}>
       <span role="img" aria-label={isOpen ? 'expanded' : 'collapsed'}>
         <Icon name={isOpen ? 'down' : 'right'} size={14} />
       </span>
-      {kind && <span className="dim">{kind} </span>}
-      <b className={kind === null ? 'mono' : undefined}>{name}</b>
-      {where !== null && <span className="dim"> {where}</span>}
+      <NameParts {...parts} />
     </span>
   )
 }
@@ -73,6 +71,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     head: 'Revision',
     width: '100px',
     align: 'end',
+    optional: true,
     cell: (change) => <Revision value={change.revision} />,
     text: (change) => change.revision,
   }),
@@ -89,7 +88,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     id: 'object',
     narrow: 'title',
     head: 'Object',
-    width: 'minmax(150px, 2.2fr)',
+    width: 'minmax(150px, 2.4fr)',
     cell: (change) => (
       <>
         <ObjectName change={change} />
@@ -120,7 +119,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     id: 'what',
     narrow: 'line',
     head: 'Change',
-    width: 'minmax(200px, 3.2fr)',
+    width: 'minmax(200px, 3.4fr)',
     cell: (change) =>
       change.match === undefined ? (
         <ChangeSummary change={change} />
@@ -149,7 +148,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     id: 'by',
     group: 'newest',
     head: 'Author',
-    width: 'minmax(var(--author-width, 90px), 1.4fr)',
+    width: 'minmax(var(--author-width, 90px), 1fr)',
     cell: (change) => <Writer change={change} />,
     text: ({ by, manager }) => (by === undefined ? (manager ?? '') : authorOf(by)),
   }),

@@ -1,5 +1,6 @@
 import { type AlertRuleInput, type ChangeRecord, isChangeEvent } from '../../../contract'
 import { changeSentence } from '../../../format/changeSentence'
+import { shortSummary } from '../../../format/shortSummary'
 import { authorExpectation } from '../../../history/audit/auditedTimes'
 import { authorsOf } from '../../../history/audit/auditItem'
 import { changeWithId } from '../../../history/changes/changeWithId'
@@ -30,7 +31,7 @@ export async function describedChanges(
     if (!row) return null
     const by = (await authorsOf({ reader }, cluster, [row]))(row)
     const expectsAuthor = change.author === '' && (await authorExpectation(reader, cluster))(row)
-    const summary = await messageSummaryOf(reader, cluster, row)
+    const summary = shortSummary(await messageSummaryOf(reader, cluster, row))
     // These texts are only sent, so they need no quotes.
     const known = Object.entries(detailsOf({ ...row, by, expectsAuthor, isUncertain: false, hasWaited: false }))
     const details = { ...Object.fromEntries(known.map(([name, detail]) => [name, textOf([detail])])), summary }
