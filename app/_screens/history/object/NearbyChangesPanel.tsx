@@ -100,7 +100,9 @@ function NearbyChanges({ cluster, version }: { cluster: string; version: Change 
                 ) : (
                   <div>
                     <a className="nearby-name" href={objectHref(cluster, change, { to: change.revision }, shared)}>
-                      <ObjectName change={change} />
+                      <ObjectName
+                        change={{ ...change, namespace: change.namespace === namespace ? null : change.namespace }}
+                      />
                     </a>
                     <small>
                       <ChangeSummary change={change} />

@@ -1,5 +1,6 @@
 'use client'
 
+import { useState } from 'react'
 import { ApiProblem } from '@/app/_client/apiProblem'
 import { formatKeyVersion, formatTimestamp } from '@/app/_client/format'
 import { useCluster } from '@/app/_client/queries'
@@ -58,6 +59,9 @@ function KeyHistory({ cluster, named }: { cluster: string; named: KeyName }) {
   const log = useVersions(cluster, named)
   // A link to a past problem sets `explain` to the revision that should be explained.
   const [explained] = useUrlParam('explain')
+  // A link to a version is about its edit. Selecting another version later must not move the panels.
+  const [linked] = useUrlParam('to')
+  const [startsWithDiff] = useState(linked !== null && explained === null)
   const removed = useRemoved(cluster, named)
   const newestEpoch = useCluster(cluster).data?.epoch ?? 1
   const versions = log.query.data?.items ?? noVersions
@@ -74,29 +78,35 @@ function KeyHistory({ cluster, named }: { cluster: string; named: KeyName }) {
       </div>
     )
   }
+  const cause = isKubernetesObject(newest) && newest.key !== undefined && (
+    <CausePanel
+      cluster={cluster}
+      objectKey={newest.key}
+      point={explained === null ? undefined : { at: explained, epoch: newest.epoch }}
+    />
+  )
   return (
     <div className="stack history">
       <Breadcrumb cluster={cluster} named={title}>
         <CurrentState cluster={cluster} newest={newest} />
-        <WorkloadLink cluster={cluster} objectKey={newest.key} />
-        <AlertOnFilters cluster={cluster} where={newest.key === undefined ? null : { key: newest.key }} />
         <RollBackVersion cluster={cluster} named={named} versions={versions} compared={selection.compared} />
-        <ExportVersion cluster={cluster} named={named} version={selection.compared.to} />
       </Breadcrumb>
-      {isKubernetesObject(newest) && newest.key !== undefined && (
-        <CausePanel
-          cluster={cluster}
-          objectKey={newest.key}
-          point={explained === null ? undefined : { at: explained, epoch: newest.epoch }}
-        />
-      )}
-      {/^(services|ingresses|namespaces)$/.test(newest.resource ?? '') && newest.key !== undefined && (
-        <WhatChangedPanel cluster={cluster} objectKey={newest.key} />
-      )}
-      <TrackPanel cluster={cluster} named={named} versions={versions} more={more} selection={selection} />
-      <div className="with-side" data-open="true">
-        <DiffPanel cluster={cluster} named={named} versions={versions} selection={selection} seeking={seeking} />
+      {!startsWithDiff && cause}
+      <div className="with-side" data-open="true" data-wide="true">
         <div className="stack">
+          <DiffPanel cluster={cluster} named={named} versions={versions} selection={selection} seeking={seeking} />
+          {startsWithDiff && cause}
+          {/^(services|ingresses|namespaces)$/.test(newest.resource ?? '') && newest.key !== undefined && (
+            <WhatChangedPanel cluster={cluster} objectKey={newest.key} />
+          )}
+        </div>
+        <div className="stack">
+          <div className="object-actions">
+            <WorkloadLink cluster={cluster} objectKey={newest.key} />
+            <AlertOnFilters cluster={cluster} where={newest.key === undefined ? null : { key: newest.key }} />
+            <ExportVersion cluster={cluster} named={named} version={selection.compared.to} />
+          </div>
+          <TrackPanel cluster={cluster} named={named} versions={versions} more={more} selection={selection} />
           <VersionsPanel cluster={cluster} log={log} removed={removed} selection={selection} />
           <ConfigAtStart cluster={cluster} named={newest} />
           <NearbyChangesPanel cluster={cluster} version={selection.compared.to} />

@@ -1,6 +1,6 @@
 /** kubectl stores a copy of the whole object in this annotation, so it repeats every change on one very long line. */
 const lastApplied = /^ {4}"?kubectl\.kubernetes\.io\/last-applied-configuration"?:/
-const metadataField = /^ {2}(managedFields|resourceVersion|selfLink):( |$)/
+const metadataField = /^ {2}(generation|managedFields|resourceVersion|selfLink):( |$)/
 
 /**
  * Returns the server-managed field that each line belongs to, such as `status` or `managedFields`, or null for any

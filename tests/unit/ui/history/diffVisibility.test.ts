@@ -21,7 +21,7 @@ const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.lengt
 
 function userFieldsOf(object: Json): Json {
   const { status, ...rest } = structuredClone(object)
-  for (const name of ['managedFields', 'resourceVersion', 'selfLink']) delete rest.metadata[name]
+  for (const name of ['generation', 'managedFields', 'resourceVersion', 'selfLink']) delete rest.metadata[name]
   delete rest.metadata.annotations?.[lastApplied]
   return rest
 }
@@ -138,7 +138,7 @@ it('shows every differing field that the server does not manage', async () => {
     differing++
     const listed = prepareFields(found.changes).fields.filter(({ path, before, after }) => {
       const [was, is] = [before, after].map((parts) => parts?.map(({ text }) => text).join(''))
-      return was !== is && !/^(status|metadata\.(resourceVersion|managedFields))/.test(path)
+      return was !== is && !/^(status|metadata\.(generation|resourceVersion|managedFields))/.test(path)
     })
     expect(listed, `pair ${index}:\n${found.unified}`).not.toEqual([])
   }
