@@ -3,14 +3,15 @@
  * user-defined fields are compared. netSummary.ts compares two versions of the same object instead.
  */
 import { areComparable } from '../core/text/placeholderText'
-import { isJsonObject, type JsonObject } from '../kubernetes/decode/decodeObject'
+import { isJsonObject, type JsonObject, kindOf } from '../kubernetes/decode/decodeObject'
 import { describeAcrossKeys } from '../kubernetes/describe/acrossKeys'
 import type { NetDescription } from '../kubernetes/describe/netSummary'
 import { changeOfObject } from '../kubernetes/describe/objectChange'
-import { updateSummary } from '../kubernetes/describe/objectSummary'
+import { inReadingOrder, truncateSummary, updateSummary } from '../kubernetes/describe/objectSummary'
 import { unknownChange } from '../kubernetes/describe/unknownParts'
 import { compareFingerprints, readFingerprint } from '../kubernetes/redact/fingerprint'
 import { entriesSummary } from '../kubernetes/redact/secretEntries'
+import { type ComparedFields, comparedEntries, comparedFields, comparedValues, firstFields } from './comparedFields'
 import { plainUpdate } from './plainSummary'
 
 export interface ClusterSide {
@@ -26,6 +27,7 @@ export interface ClusterSide {
   readonly isHelmRecord: boolean
 }
 
+type Between = NetDescription & ComparedFields
 type Environments = readonly [Environment, Environment]
 interface Environment {
   readonly name: string
@@ -37,7 +39,7 @@ export function describeBetween(
   environments: Environments,
   before: ClusterSide | null,
   after: ClusterSide | null,
-): NetDescription | null {
+): Between | null {
   const sides = [before, after].filter((side) => side !== null)
   if (sides.every(({ isObject, object }) => isObject && object === null)) return null
   const described = differenceOf(environments, before, after)
@@ -54,17 +56,16 @@ function differenceOf(
   environments: Environments,
   before: ClusterSide | null,
   after: ClusterSide | null,
-): NetDescription | null {
+): Between | null {
   const [{ name: first }, { name: second }] = environments
   if (before === null || after === null) {
     return { summary: `only in ${before === null ? second : first}`, significance: 'spec' }
   }
-  if (before.fingerprint !== null || after.fingerprint !== null) return betweenRedacted(before, after)
+  if (before.fingerprint !== null || after.fingerprint !== null) return betweenRedacted(environments, before, after)
   const unknown = before.value && after.value && !areComparable(before.value, after.value) ? unknownChange : null
   if (before.object !== null && after.object !== null) {
-    const named = withNamespaceOf(environments, before.object, after.object) as JsonObject
-    const ofName = betweenObjects(before.object, named) && onlyNamespace
-    return betweenObjects(named, after.object) ?? unknown ?? ofName
+    const described = betweenObjects(environments, before.object, after.object)
+    return described === null || described === onlyNamespace ? (unknown ?? described) : described
   }
   const [isFirstGenerated, isSecondGenerated] = [before, after].map(
     ({ isObject, object }) => isObject && object === null,
@@ -74,50 +75,68 @@ function differenceOf(
     return { summary: `made by its owner in ${generatedIn}, written by people in ${writtenIn}`, significance: 'spec' }
   }
   if (before.value === null || after.value === null || Buffer.compare(before.value, after.value) === 0) return null
-  return unknown ?? { summary: plainUpdate(before.value, after.value).summary, significance: 'spec' }
+  const { summary } = plainUpdate(before.value, after.value)
+  return unknown ?? { summary, significance: 'spec', ...comparedValues(before.value, after.value) }
 }
 
-/** An image or a branch that is named after its environment is other code. */
-const namesRelease = /image|tag|version|revision|branch/i
 const onlyNamespace = { summary: "differs only in the namespace's name", significance: 'status' } as const
+const namespaceLabel = /^(meta\.helm\.sh\/release-namespace|kubernetes\.io\/metadata\.name)$/
 
-/** Returns `mine`, with each text taken from `theirs` if the two differ only in the name of their namespace. */
-function withNamespaceOf(environments: Environments, mine: unknown, theirs: unknown): unknown {
+/**
+ * Returns `mine`, with each text taken from `theirs` if each of the two refers to its own namespace. Only Kubernetes' own
+ * notations count, because any other text that is named after its environment, such as a profile, is a real setting.
+ */
+function withNamespaceOf(environments: Environments, mine: unknown, theirs: unknown, field = ''): unknown {
   const [{ namespace: first }, { namespace: second }] = environments
   if (first === undefined || second === undefined || first === second) return mine
   if (typeof mine === 'string') {
-    const parts = mine.split(/([./:])/).map((part) => (part === first ? second : part))
-    return parts.join('') === theirs ? theirs : mine
+    const name = RegExp.escape(first)
+    const reference = String.raw`(?<=\.)${name}(?=\.svc(\.cluster\.local)?(?![\w.-]))|(?<=system:serviceaccounts?:)${name}(?![\w-])`
+    return mine.replace(new RegExp(reference, 'g'), () => second) === theirs ? theirs : mine
   }
   if (Array.isArray(mine) && Array.isArray(theirs))
-    return mine.map((item, at) => withNamespaceOf(environments, item, theirs[at]))
+    return mine.map((item, at) => withNamespaceOf(environments, item, theirs[at], field))
   if (!isJsonObject(mine) || !isJsonObject(theirs)) return mine
+  const isReference = field === 'subjects' || /Refs?$/.test(field)
+  const namesNamespace = (name: string) => (isReference && name === 'namespace') || namespaceLabel.test(name)
   return Object.fromEntries(
     Object.entries(mine).map(([name, value]) => [
       name,
-      namesRelease.test(name) ? value : withNamespaceOf(environments, value, theirs[name]),
+      namesNamespace(name) && value === first && theirs[name] === second
+        ? second
+        : withNamespaceOf(environments, value, theirs[name], name),
     ]),
   )
 }
 
-function betweenObjects(before: JsonObject, after: JsonObject): NetDescription | null {
-  const difference = changeOfObject(before, after)
-  if (difference.desired.length + difference.metadata.length === 0) return null
-  const kind = typeof after.kind === 'string' ? after.kind : ''
+function betweenObjects(environments: Environments, before: JsonObject, after: JsonObject): Between | null {
+  const named = withNamespaceOf(environments, before, after) as JsonObject
+  const difference = changeOfObject(named, after)
+  const { desired, metadata } = difference
+  if (desired.length + metadata.length === 0)
+    return changeOfObject(before, named).desired.length > 0 ? onlyNamespace : null
   return {
-    summary: (updateSummary(kind, difference, after, before) ?? 'differs').slice(0, 300),
-    significance: difference.desired.length > 0 ? 'spec' : 'metadata',
+    summary: (updateSummary(kindOf(after), difference, after, named) ?? 'differs').slice(0, 300),
+    significance: desired.length > 0 ? 'spec' : 'metadata',
+    ...comparedFields([...inReadingOrder(desired), ...metadata]),
   }
 }
 
 /** Compares redacted values by fingerprint. All clusters share one fingerprint key, so equal values match. */
-function betweenRedacted(before: ClusterSide, after: ClusterSide): NetDescription | null {
+function betweenRedacted(environments: Environments, before: ClusterSide, after: ClusterSide): Between | null {
   if (before.fingerprint === null || after.fingerprint === null)
     return { summary: 'redacted in only one of the two, not comparable', significance: 'spec' }
   const compared = compareFingerprints(before.fingerprint, after.fingerprint)
   if (compared === 'unknown')
     return { ...describeAcrossKeys(before.fingerprint, after.fingerprint), significance: 'spec' }
-  if (compared !== 'changed') return null
   const [old, now] = [readFingerprint(before.fingerprint), readFingerprint(after.fingerprint)]
-  return { summary: entriesSummary(old.entries, now.entries) ?? 'redacted values differ', significance: 'spec' }
+  const kept = old.secret && now.secret && betweenObjects(environments, { ...old.secret }, { ...now.secret })
+  if (compared !== 'changed') return kept
+  const summaries = [entriesSummary(old.entries, now.entries), kept?.summary].filter(Boolean)
+  const fields = [...comparedEntries(old.entries, now.entries), ...(kept?.fields ?? [])]
+  return {
+    summary: truncateSummary(summaries.join(', ')) || 'redacted values differ',
+    significance: 'spec',
+    ...firstFields(fields, kept?.hasMoreFields),
+  }
 }

@@ -6,4 +6,5 @@ export function isNoise(item: CompareItem): boolean {
 }
 
 /** What the hidden differences between two environments are. It follows "3 differences". */
-export const alwaysDiffers = "that any two environments have, such as Helm's records, locks and the namespace's name"
+export const alwaysDiffers =
+  "that any two environments have, such as Helm's records, locks and references to their own namespaces"

@@ -2,10 +2,11 @@ import type { CompareItem } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { alwaysDiffers, isNoise } from '../../format/compareNoise'
 import { approximateDiffNote } from '../../format/pruned'
+import { shortSummary } from '../../format/shortSummary'
 import { plural } from '../../format/units'
+import { objectColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { comparisonCodes } from '../comparisonCodes'
-import { formatObject } from '../objectKey'
 import { allPages } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
@@ -19,7 +20,7 @@ export const compare = queryCommand(
     about:
       'Keys with equal values are omitted, even if they changed in between. Between clusters, namespaces or prefixes, fields set by ' +
       'the API server and controllers are ignored. The table hides routine differences unless you use --all. JSON output has one key per line, and ' +
-      'includes them, as does the exit code.',
+      'includes them. So does the exit code, except between two environments without --all.',
     arguments: { prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' } },
     options: {
       from: {
@@ -83,7 +84,7 @@ export const compare = queryCommand(
       const shown = all || asJson ? items : items.filter((item) => !isNoise(item))
       hiddenCount += items.length - shown.length
       isApproximate ||= items.some(({ approximate }) => approximate)
-      isSame &&= items.length === 0
+      isSame &&= items.every((item) => isBetween && !all && isNoise(item))
       await terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(shown))
     }
     if (hiddenCount > 0)
@@ -100,6 +101,6 @@ const tones = { create: 'good', delete: 'bad', update: null, unknown: null } as 
 
 const columns: readonly TerminalColumn<CompareItem>[] = [
   { head: 'WAS', text: ({ op }) => opLabels[op], tone: ({ op }) => tones[op] },
-  { head: 'OBJECT', text: formatObject, minWidth: 24, cut: 'start' },
-  { head: 'DIFFERENCE', text: ({ summary }) => summary, minWidth: 24 },
+  objectColumn,
+  { head: 'DIFFERENCE', text: ({ summary }) => shortSummary(summary), minWidth: 24, cut: 'summary' },
 ]

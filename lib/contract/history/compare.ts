@@ -67,6 +67,13 @@ export const compareItem = z.object({
   uncertain,
   redacted: z.boolean(),
   summary: z.string(),
+  fields: z
+    .array(z.object({ path: z.string(), from: z.string().nullable(), to: z.string().nullable() }))
+    .optional()
+    .describe(
+      'Between two environments, the first fields that differ, as short texts. A value is null where the field is absent.',
+    ),
+  hasMoreFields: z.boolean().optional(),
 })
 export type CompareItem = z.infer<typeof compareItem>
 

@@ -18,7 +18,7 @@ import type { ClusterRow, KeyAtRow, ValueRow } from '../../store/store'
 import { readsKeysAt } from '../caveats/reads'
 import { readRow } from '../restore/exportTarget'
 import type { Environment } from '../values/counterparts'
-import { userSpecifiedFields, withoutOwnNamespace } from '../values/withoutServerFields'
+import { userSpecifiedFields } from '../values/withoutServerFields'
 
 /**
  * Compares two environments, each at its own point in history, by merging their keys in key order. UIDs, addresses and
@@ -183,7 +183,7 @@ async function itemOf(
   const isUnknown = (pair.from !== undefined && before === null) || (pair.to !== undefined && after === null)
   const known = after ?? before ?? null
   if (known === null && !isUnknown) return null
-  if (app !== undefined && !isUnknown && known !== null && !isOfApp(known, app)) return null
+  if (app !== undefined && !isUnknown && ![before, after].some((row) => row && isOfApp(row, app))) return null
   const key = keys[pair.from === undefined ? 1 : 0]
   const named = before ?? after ?? parseKey(key, kubernetesPrefixesOf(scope, sides[0].cluster))
   const described = isUnknown ? unknownDifference : describeBetween(sides, sideOf(before), sideOf(after))
@@ -215,7 +215,7 @@ function sideOf(row: ValueRow | null | undefined) {
   return {
     value: row.value,
     fingerprint: row.value === null ? row.fingerprint : null,
-    object: object && withoutOwnNamespace(userSpecifiedFields(object)),
+    object: object && userSpecifiedFields(object),
     isObject: object !== null,
     isLeased: row.leaseId !== 0n,
     isHelmRecord: row.resource === 'secrets' && (row.name?.startsWith(releasePrefix) ?? false),

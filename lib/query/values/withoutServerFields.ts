@@ -1,6 +1,7 @@
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { metadataOf } from '../../kubernetes/decode/identity'
 import type { PresentedValue } from '../../kubernetes/decode/presentValue'
+import { withoutAssignedFields } from '../../kubernetes/restore/assignedFields'
 import { restorableObject, userMetadata } from '../../kubernetes/restore/restorableObject'
 
 /**
@@ -9,7 +10,7 @@ import { restorableObject, userMetadata } from '../../kubernetes/restore/restora
  */
 export function withoutServerFields({ encoding, object }: Pick<PresentedValue, 'encoding' | 'object'>): unknown {
   if (encoding !== 'kubernetes' || !isJsonObject(object)) return object
-  return withoutOwnNamespace(restorableObject(object, null)?.object ?? object)
+  return withoutAssignedFields(restorableObject(object, null)?.object ?? object, object)
 }
 
 /** Removes what changes with every write. A request for deletion stays, because it is all that such a change does. */
@@ -27,12 +28,5 @@ export function withoutBookkeeping({ encoding, object }: Pick<PresentedValue, 'e
  */
 export function userSpecifiedFields(object: JsonObject): JsonObject | null {
   const restorable = restorableObject(object, null)
-  return restorable === null || restorable.leftOut !== null ? null : restorable.object
-}
-
-/** The key says which namespace an object is in, so that is no difference between two of them. */
-export function withoutOwnNamespace(object: JsonObject | null): JsonObject | null {
-  if (object === null || !isJsonObject(object.metadata)) return object
-  const { namespace: _, ...metadata } = object.metadata
-  return { ...object, metadata }
+  return restorable === null || restorable.leftOut !== null ? null : withoutAssignedFields(restorable.object, object)
 }

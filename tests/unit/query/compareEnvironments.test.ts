@@ -72,6 +72,10 @@ it("folds Helm's records and the namespace's name, but not another difference be
 
 it.each([
   ['image', 'api:staging', 'api:prod'],
+  ['PROFILE', 'staging', 'prod'],
+  ['namespace', 'staging', 'prod'],
+  ['url', 'https://api.staging.example.com', 'https://api.prod.example.com'],
+  ['url', 'https://api.staging.svc.example.com', 'https://api.prod.svc.example.com'],
   ['url', 'https://nonstaging.example', 'https://nonprod.example'],
 ])('shows a difference in %s although it has the name of the namespace', async (field, staging, prod) => {
   const { write, items } = await environments()
