@@ -53,7 +53,7 @@ const entries = {
   history: { tab: ['Changes', 'changes'] },
   'history/object': {},
   'history/operations/:id': {},
-  compare: { tab: ['Compare', 'compare'], section: 'history', keywords: 'diff rollback restore' },
+  compare: { tab: ['Compare', 'compare'], title: 'Compare times or environments', keywords: 'diff rollback restore' },
   'history/requests': {
     tab: ['Requests', 'requests'],
     keywords: 'audit log who reads clients refused exec shell secrets apiserver load',

@@ -74,7 +74,7 @@ const screens = [
   { path: '/c/default/history/requests', title: 'History', readyText: /No audit events have been received/ },
   { path: '/c/default/history/users', title: 'History', readyText: /authentication disabled/ },
   { path: '/c/default/keys', title: 'Keys', readyText: /\d+ keys/ },
-  { path: '/c/default/compare?from=2', title: 'History', readyText: /created/ },
+  { path: '/c/default/compare?from=2', title: 'Compare', readyText: /created/ },
   { path: '/c/default/record', title: 'Settings', readyText: /Complete: no gap/ },
   { path: '/c/default/members/log', title: 'Members', readyText: /etcd's log is not connected/ },
   { path: '/c/default/members/leases', title: 'Members', readyText: /etcd has no leases/ },

@@ -1,20 +1,21 @@
 'use client'
 
+import { formatCount } from '@/app/_client/format'
 import { useCluster } from '@/app/_client/queries'
 import { serverNowMs } from '@/app/_client/serverClock'
-import { useHasKubernetes } from '@/app/_client/useContents'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
-import { LoadingState } from '@/app/_ui/States'
+import { ToggleChip } from '@/app/_ui/Chip'
+import { SearchField } from '@/app/_ui/SearchField'
+import { EmptyState, LoadingState } from '@/app/_ui/States'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { pointInTimeParam, pointInTimePhrase } from '../keys/pointInTime'
 import { useSelectedPoint } from '../keys/useSelectedPoint'
 import { RecordingNotes } from '../RecordingNotes'
-import { CompareControls } from './CompareControls'
 import { CompareHeadline } from './CompareHeadline'
-import { CompareScope } from './CompareScope'
 import { DifferencesPanel } from './DifferencesPanel'
 import { RollBack } from './RollBack'
+import { SidePickers } from './SidePickers'
 import { useComparison, useDefaultCompareTimes } from './useComparison'
 import '../history/history.css'
 import '../keys/keys.css'
@@ -22,12 +23,11 @@ import './compare.css'
 
 /** Lists the keys under a prefix that differ between two points in time or two environments. Each row links to its diff. */
 export function CompareScreen({ cluster }: { cluster: string }) {
-  const hasKubernetes = useHasKubernetes(cluster)
   const clusterQuery = useCluster(cluster)
   const defaults = useDefaultCompareTimes(cluster)
   const hasFrom = useUrlParam('from')[0] !== null || defaults !== null
-  const [prefix, setPrefix] = useUrlParam('prefix')
-  const [selection, setNamespace] = useUrlParam('namespace')
+  const [prefix] = useUrlParam('prefix')
+  const [selection] = useUrlParam('namespace')
   // Other screens can select several namespaces, but a comparison takes one.
   const namespace = selection?.includes(',') ? null : selection
   const [app, setApp] = useUrlParam('app')
@@ -43,6 +43,9 @@ export function CompareScreen({ cluster }: { cluster: string }) {
     withPrefix: namespace !== null || !prefix || withPrefix === prefix ? undefined : (withPrefix ?? undefined),
   }
   const isBetween = Object.values(second).some((given) => given !== undefined)
+  // Until both sides are chosen, the cluster is compared with itself, which must not read as an all-clear.
+  const lacking =
+    namespace === null && (withNamespace !== null ? 'namespace' : withPrefix !== null && !prefix && 'prefix')
   const to = useSelectedPoint(other ?? cluster, 'to', defaults?.to)
   const comparison = useComparison(cluster, {
     prefix: prefix ?? '',
@@ -53,35 +56,30 @@ export function CompareScreen({ cluster }: { cluster: string }) {
     second,
     noise: noise === '1',
   })
+  const hidden = comparison.items.length - comparison.shown.length
   const onNoise = (on: boolean) => setNoise(on ? '1' : null)
   if (clusterQuery.unknown) return <UnknownCluster name={cluster} />
   return (
     <div className="stack history">
       {clusterQuery.data?.unreadable !== undefined && <RecordingNotes cluster={clusterQuery.data} />}
-      <CompareHeadline cluster={cluster} comparison={comparison} />
-      {!hasFrom ? (
+      <SidePickers cluster={cluster} namespace={namespace} prefix={prefix ?? ''} second={second} from={from} to={to} />
+      {!lacking && <CompareHeadline cluster={cluster} comparison={comparison} />}
+      {lacking ? (
+        <EmptyState title={`Choose a ${lacking} under From too`} />
+      ) : !hasFrom ? (
         <LoadingState />
       ) : (
         <>
-          <CompareControls
-            cluster={cluster}
-            second={second}
-            from={from}
-            to={to}
-            prefix={prefix ?? ''}
-            onPrefix={(next, entry) => setPrefix(next === '' ? null : next, entry)}
-            noise={noise === '1'}
-            onNoise={onNoise}
-            hidden={comparison.items.length - comparison.shown.length}
-            namespace={namespace}
-          >
-            {hasKubernetes && (
-              <CompareScope
-                cluster={cluster}
-                namespace={namespace}
-                app={app}
-                onNamespace={setNamespace}
-                onApp={setApp}
+          <div className="compare-what">
+            <ToggleChip on={noise === '1'} onChange={onNoise}>
+              Show noise{hidden === 0 ? '' : `, ${formatCount(hidden)}`}
+            </ToggleChip>
+            {namespace !== null && (
+              <SearchField
+                label="Filter by app"
+                placeholder="App, release or label"
+                value={app ?? ''}
+                onChange={(text) => setApp(text === '' ? null : text, 'replace')}
               />
             )}
             {!isBetween && (namespace !== null || (prefix ?? '') !== '') && (
@@ -95,7 +93,7 @@ export function CompareScreen({ cluster }: { cluster: string }) {
                 when={pointInTimePhrase(from.point, serverNowMs())}
               />
             )}
-          </CompareControls>
+          </div>
           <DifferencesPanel
             cluster={cluster}
             other={other ?? cluster}

@@ -15,9 +15,10 @@ import { EmptyState, FailedState, LoadingState, StaleNote } from '@/app/_ui/Stat
 import { alwaysDiffers } from '@/lib/format/compareNoise'
 import { nearestRecordedPoint, pointInTimePhrase } from '../keys/pointInTime'
 import type { SelectedPoint } from '../keys/useSelectedPoint'
-import { compareColumns, environmentColumns } from './compareColumns'
+import { compareColumns } from './compareColumns'
 import { EnvironmentDiffPanel } from './EnvironmentDiffPanel'
-import { itemHref, itemId } from './prepareCompare'
+import { environmentColumns } from './environmentColumns'
+import { fieldRowsOf, itemHref, itemId } from './prepareCompare'
 import type { KeyComparison } from './useComparison'
 
 interface DifferencesPanelProps {
@@ -44,7 +45,15 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
   const names = first?.names
   const item = names === undefined ? undefined : shown.find((one) => itemId(one) === chosen)
   const isEmpty = !query.isError && first !== undefined && shown.length === 0 && !more
-  const isIncomplete = hidden === 0 && first?.caveats.length !== 0
+  const isIncomplete = (hidden === 0 || names !== undefined) && first?.caveats.length !== 0
+  const hasRows = !query.isError && first !== undefined && shown.length > 0
+  const paging = {
+    label: 'Differences in key order',
+    hasMore: more,
+    onEnd: () => {
+      if (more && !query.isFetching) void query.fetchNextPage()
+    },
+  }
   return (
     <WithSide
       side={
@@ -69,22 +78,26 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
       >
         <CompareError {...props} />
         {!query.isError && first === undefined && <LoadingState />}
-        {!query.isError && first !== undefined && shown.length > 0 && (
+        {hasRows && names === undefined && (
           <DataTable
-            id={names ? 'environments' : 'differences'}
-            label="Differences in key order"
+            {...paging}
+            id="differences"
             rows={shown}
-            columns={names ? environmentColumns(names) : compareColumns}
+            columns={compareColumns}
             rowKey={itemId}
             selectedKey={chosen}
-            onOpen={(item) => {
-              if (names === undefined) goTo(itemHref(cluster, item, epochs, shared))
-              else setChosen(itemId(item), chosen === null ? 'push' : 'replace')
-            }}
-            hasMore={more}
-            onEnd={() => {
-              if (more && !query.isFetching) void query.fetchNextPage()
-            }}
+            onOpen={(item) => goTo(itemHref(cluster, item, epochs, shared))}
+          />
+        )}
+        {hasRows && names !== undefined && (
+          <DataTable
+            {...paging}
+            id="environments"
+            rows={shown.flatMap(fieldRowsOf)}
+            columns={environmentColumns(names)}
+            rowKey={({ id }) => id}
+            selectedKey={chosen}
+            onOpen={({ item }) => setChosen(itemId(item), chosen === null ? 'push' : 'replace')}
           />
         )}
         {isEmpty && isIncomplete && <EmptyState title="The recorded history shows no difference" query={query} />}

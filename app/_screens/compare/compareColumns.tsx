@@ -39,6 +39,7 @@ export const compareColumns: readonly Column<CompareItem>[] = [
     head: 'Type',
     hint: typeHint,
     width: '92px',
+    optional: true,
     cell: (item) => (
       <span className="significance" data-significance={item.significance}>
         {typeLabelOf(item)}
@@ -48,8 +49,9 @@ export const compareColumns: readonly Column<CompareItem>[] = [
   },
   {
     id: 'from',
-    head: 'From',
-    width: '100px',
+    optional: true,
+    head: 'From revision',
+    width: '120px',
     align: 'end',
     narrow: 'off',
     cell: (item) => (item.fromRevision === null ? <NoVersion op={item.op} /> : <Revision value={item.fromRevision} />),
@@ -57,8 +59,9 @@ export const compareColumns: readonly Column<CompareItem>[] = [
   },
   {
     id: 'to',
-    head: 'To',
-    width: '100px',
+    optional: true,
+    head: 'To revision',
+    width: '120px',
     align: 'end',
     narrow: 'off',
     cell: (item) => (item.toRevision === null ? <NoVersion op={item.op} /> : <Revision value={item.toRevision} />),
@@ -78,29 +81,6 @@ export const compareColumns: readonly Column<CompareItem>[] = [
     sort: printKeyName,
   },
 ]
-
-/** Two environments have no order in time, so each has a column that says whether the key is there. */
-export function environmentColumns(names: readonly string[]): readonly Column<CompareItem>[] {
-  const column = (id: string) => compareColumns.filter((one) => one.id === id)
-  const sides = (['create', 'delete'] as const).map((lacks, side): Column<CompareItem> => {
-    const text = ({ op }: CompareItem) => (op === 'unknown' ? 'unknown' : op === lacks ? 'absent' : 'present')
-    return {
-      id: `side${side}`,
-      head: names[side] ?? '',
-      width: 'minmax(110px, 1fr)',
-      narrow: 'off',
-      cell: (item) => <span className={text(item) === 'present' ? undefined : 'dim'}>{text(item)}</span>,
-      text,
-      sort: text,
-    }
-  })
-  return [
-    ...column('object'),
-    ...column('what').map((what) => ({ ...what, head: 'Difference' })),
-    ...sides,
-    ...column('key'),
-  ]
-}
 
 function NoVersion({ op }: Pick<CompareItem, 'op'>) {
   if (op !== 'create' && op !== 'delete') return <span className="dim">unknown</span>

@@ -30,6 +30,25 @@ export function formatCounts(
 /** Returns an ID that is unique within one comparison. */
 export const itemId = (item: CompareItem): string => item.key ?? `base64 ${item.keyBase64}`
 
+/** A row of the comparison of two environments. */
+export interface FieldRow {
+  /** The first row of an item has the item's ID. */
+  readonly id: string
+  readonly item: CompareItem
+  readonly label: string
+  /** The value in each environment, or null where it is absent. Empty for a row that is only a remark. */
+  readonly values: readonly (string | null)[]
+}
+
+/** Gives each differing field a row. An item without fields has one row, with its summary. */
+export function fieldRowsOf(item: CompareItem): FieldRow[] {
+  const presence = { create: [null, 'present'], delete: ['present', null], update: [], unknown: [] }[item.op]
+  const fields = (item.fields ?? []).map(({ path, from, to }) => ({ label: path, values: [from, to] }))
+  const rows = fields.length === 0 ? [{ label: item.summary, values: presence }] : fields
+  const more = item.hasMoreFields ? [{ label: 'and more fields', values: [] }] : []
+  return [...rows, ...more].map((row, at) => ({ ...row, item, id: at === 0 ? itemId(item) : `${itemId(item)}\n${at}` }))
+}
+
 /**
  * Links to the key's history page, with its two versions selected and the older version as "From". If the key exists on
  * only one side of the comparison, only that version is selected.

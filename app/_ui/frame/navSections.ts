@@ -37,6 +37,7 @@ const sections: readonly NavSection[] = [
   { id: 'workloads', title: 'Workloads', icon: 'workloads', endpoint: 'workloads' },
   { id: 'workloads/releases', title: 'Helm releases', icon: 'releases', endpoint: 'releases' },
   { id: 'history', title: 'History', icon: 'history', allClustersPath: allHistoryHref({}), endpoint: 'changes' },
+  { id: 'compare', title: 'Compare', icon: 'columns', endpoint: 'compare' },
   { id: 'keys', title: 'Keys', icon: 'keys', endpoint: 'keys' },
   { id: 'alerts', title: 'Alerts', icon: 'alerts', endpoint: 'alerts' },
   { id: 'settings', title: 'Settings', icon: 'settings', endpoint: 'retention' },
