@@ -5,8 +5,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { Etcd3 } from 'etcd3'
-import type { Browser } from 'playwright-core'
+import type { Browser, Locator } from 'playwright-core'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { stringify } from 'yaml'
 import { launchBrowser } from '../support/browser/browser'
 import { openTab } from '../support/browser/openTab'
 import { byName } from '../support/etcd/etcdSettings'
@@ -164,4 +165,118 @@ it('labels changes without internal names', async () => {
   await panel.getByText('found later').waitFor()
   await page.getByRole('grid').getByText('found later').first().waitFor()
   expect(await page.locator('main').innerText()).not.toMatch(/resync|version unknown/)
+})
+
+const staging = 'online-boutique-staging-europe-west4'
+const production = 'online-boutique-production-europe-west4'
+
+async function apply(...items: object[]) {
+  await plane.kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
+}
+const namespaceOf = (name: string) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+
+/** Whether the first occurrence of a text is on the screen, and no box around it cuts it off. */
+const isReadable = (within: Locator, text: string) =>
+  within.evaluate((root, text) => {
+    const walker = document.createTreeWalker(root, NodeFilter.SHOW_TEXT)
+    while (walker.nextNode() && !walker.currentNode.textContent.includes(text));
+    const node = walker.currentNode
+    const at = node.textContent.indexOf(text)
+    if (at === -1) return false
+    const range = new Range()
+    range.setStart(node, at)
+    range.setEnd(node, at + text.length)
+    const { right, bottom } = range.getBoundingClientRect()
+    for (let box = node.parentElement; box !== null; box = box.parentElement) {
+      const edge = box.getBoundingClientRect()
+      const clips = getComputedStyle(box).overflow !== 'visible' && box.clientWidth > 0
+      if (clips && (right > edge.right + 1 || bottom > edge.bottom + 1)) return false
+    }
+    return right <= innerWidth && bottom <= innerHeight
+  }, text)
+
+it('shows the new tag and the whole namespace of a release, and begins its diff with the edit', async () => {
+  const name = 'recommendationservice'
+  const labels = { app: name }
+  const deployment = (project: string, tag: string) => {
+    const image = `us-central1-docker.pkg.dev/${project}/microservices-demo/${name}:${tag}`
+    const template = { metadata: { labels }, spec: { containers: [{ name: 'server', image }] } }
+    const spec = { selector: { matchLabels: labels }, template }
+    return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name, namespace: production }, spec }
+  }
+  await apply(namespaceOf(production), deployment('google-samples', 'v0.10.1'))
+  await apply(deployment('online-boutique-ci', 'v0.10.2'))
+  await expect.poll(async () => (await get(`kube/changes?name=${name}`)).items).toHaveLength(2)
+  const [{ key, revision }] = (await get(`kube/changes?name=${name}`)).items
+
+  const page = await open(`kube/history?name=${name}`)
+  const row = page.getByRole('row').filter({ hasText: 'v0.10.2' })
+  for (const width of [390, 1280, 1920]) {
+    await page.setViewportSize({ width, height: 800 })
+    for (const text of ['v0.10.2', production]) await expect.poll(() => isReadable(row, text)).toBe(true)
+  }
+  // Both changes are configuration, but one is a creation.
+  expect(await page.getByRole('columnheader').allInnerTexts()).toEqual([
+    'Time',
+    'Action',
+    'Object',
+    'Change',
+    'Manager',
+  ])
+
+  await page.goto(`${product.address}/c/kube/history/object?key=${key}&to=${revision}`)
+  for (const width of [390, 1280]) {
+    await page.setViewportSize({ width, height: 800 })
+    await expect.poll(() => isReadable(page.locator('.diff-body'), 'v0.10.2')).toBe(true)
+  }
+  expect(await page.locator('.diff-counts').innerText()).toBe('+1 −1 in 1 place')
+  expect(await isReadable(page.getByRole('region', { name: 'List of versions' }), 'v0.10.2')).toBe(true)
+})
+
+it('names the role that a reformatted document lost, with the text one click away', async () => {
+  const roles = ['admin', 'nodes'].map((name) => ({
+    rolearn: `arn:aws:iam::111122223333:role/${name}`,
+    username: name,
+  }))
+  const texts = [stringify(roles), JSON.stringify(roles.slice(0, 1)), stringify(roles.slice(0, 1))]
+  await writeConfigMap(
+    'aws-auth',
+    texts.map((mapRoles) => ({ data: { mapRoles } })),
+  )
+  const [reformatted, dropped] = (await get('kube/changes?name=aws-auth')).items
+  const page = await open(`kube/history?at=${dropped.revision}`)
+  const panel = page.getByRole('complementary', { name: /^Selected change/ })
+  const document = panel.getByRole('region', { name: 'In data.mapRoles' })
+  expect(await document.innerText()).toContain('role/nodes')
+  expect(await panel.innerText()).not.toContain('role/admin')
+  await panel.getByRole('button', { name: 'Compare as text' }).click()
+  await panel.locator('ins', { hasText: 'role/admin' }).waitFor()
+
+  await page.goto(`${product.address}/c/kube/history?at=${reformatted.revision}`)
+  await document.getByText('Only the layout changed.').waitFor()
+})
+
+it('compares two namespaces from two pickers, with a value in the column of each', async () => {
+  for (const [namespace, PROFILE] of [
+    [staging, 'staging'],
+    [production, 'production'],
+  ]) {
+    const metadata = { name: 'settings', namespace }
+    await apply(namespaceOf(namespace), { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { PROFILE } })
+  }
+  await expect.poll(async () => (await get('kube/changes?name=settings')).items).toHaveLength(2)
+  const page = await open('kube/compare')
+  async function pick(side: string, namespace: string) {
+    await page.getByRole('group', { name: side, exact: true }).getByTitle('Namespace').click()
+    await page.getByRole('option', { name: namespace }).click()
+  }
+  await pick('To', production)
+  await page.getByText('Choose a namespace under From too').waitFor()
+  expect(await page.locator('main').innerText()).not.toMatch(/No difference|identical/)
+  await pick('From', staging)
+  const cells = () => page.getByRole('row').filter({ hasText: 'PROFILE' }).getByRole('gridcell').allInnerTexts()
+  await expect.poll(cells).toEqual(['ConfigMap settings', 'data.PROFILE', 'staging', 'production'])
+  expect(await page.getByRole('columnheader').allInnerTexts()).toEqual(['Object', 'Difference', staging, production])
+  await page.getByRole('button', { name: 'Swap the two sides' }).click()
+  await expect.poll(cells).toEqual(['ConfigMap settings', 'data.PROFILE', 'production', 'staging'])
 })
