@@ -29,7 +29,7 @@ const LINE_PX = 20
 export function DiffTable({ rows, language, split, foldUnimportant, isOnlyVersion, diff }: DiffTableProps) {
   const [opened, setOpened] = useState<ReadonlySet<string>>(new Set())
   const items = useMemo(
-    () => prepareDiffItems(rows, { language, foldUnimportant, opened }),
+    () => prepareDiffItems(rows, { language, foldUnimportant, foldStart: true, opened }),
     [rows, language, foldUnimportant, opened],
   )
   const inline = useMemo(() => (split ? [] : inlineItems(items)), [split, items])

@@ -16,11 +16,15 @@ export interface Fold {
   /** True if the rows are folded because they are server-managed, not because they are equal. */
   readonly unimportant: boolean
   readonly changedLines: number
+  /** True for the fold before the first edit, which has both equal and server-managed rows. */
+  readonly isStart?: boolean
 }
 
 export interface FoldOptions {
   readonly language: DiffResponse['language']
   readonly foldUnimportant: boolean
+  /** Joins everything before the first edit into one fold, so that the diff begins with the edit. */
+  readonly foldStart?: boolean
   /** IDs of the folds that the user has expanded. */
   readonly opened: ReadonlySet<string>
 }
@@ -36,6 +40,11 @@ export function prepareDiffItems(rows: readonly LineRow[], options: FoldOptions)
   const kept = keptRows(rows, sections)
   const items: DiffItem[] = []
   let at = 0
+  const start = Math.max(0, kept.indexOf(true))
+  if (options.foldStart && !options.opened.has('start') && sections?.slice(0, start).some(Boolean)) {
+    items.push({ kind: 'fold', id: 'start', fold: { ...foldOf(rows, 0, start, null), isStart: true } })
+    at = start
+  }
   while (at < rows.length) {
     const end = foldEnd(rows, kept, sections, at)
     const section = sections?.[at] ?? null
@@ -124,8 +133,9 @@ export function serverManagedSections(rows: readonly LineRow[]): readonly (strin
 }
 
 /** Formats "14 lines, equal" or "214 lines, server-managed: 6 changed". */
-export function foldLabel({ from, to, unimportant, changedLines }: Fold): string {
+export function foldLabel({ from, to, unimportant, changedLines, isStart }: Fold): string {
   const lines = `${(to - from).toLocaleString('en-US')} ${to - from === 1 ? 'line' : 'lines'}`
+  if (isStart) return `${lines}, equal or server-managed`
   if (!unimportant) return `${lines}, equal`
   return `${lines}, server-managed: ${changedLines === 0 ? 'unchanged' : `${changedLines.toLocaleString('en-US')} changed`}`
 }

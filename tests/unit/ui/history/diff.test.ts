@@ -121,6 +121,18 @@ describe('diff folding', () => {
     ])
   })
 
+  it('begins with the edit, and joins only what was folded or equal before it', () => {
+    expect(foldsOf(shown(rows, { foldStart: true }))).toEqual([
+      'apiVersion, kind, metadata, spec: 14 lines, equal or server-managed',
+      'status: 4 lines, server-managed: unchanged',
+    ])
+    const visible = (items: ReturnType<typeof shown>) => items.filter(({ kind }) => kind === 'row')
+    expect(visible(shown(rows, { foldStart: true }))).toEqual(visible(shown(rows)))
+    expect(shown(rows, { foldStart: true, opened: new Set(['start']) })).toEqual(shown(rows))
+    const ofStatus = rowsOf(manifest(4, 100, 4), manifest(4, 101, 3))
+    expect(shown(ofStatus, { foldStart: true })).toEqual(shown(ofStatus))
+  })
+
   it('folds kubectl’s last-applied-configuration as server-managed', () => {
     const applied = (replicas: number) =>
       lines([
