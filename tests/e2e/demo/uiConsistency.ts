@@ -101,8 +101,8 @@ describe('a list', () => {
     await rows.nth(4).hover()
     const newRows = page.getByRole('button', { name: /^\d+ new, show$/ })
     const firstCount = await newRows.innerText()
-    // The time and the revision identify a row. Its author can still arrive.
-    const shown = async () => (await rows.nth(2).innerText()).split('\n', 2).join()
+    // The first three cells identify a row. Its author can still arrive.
+    const shown = async () => (await rows.nth(2).getByRole('gridcell').allInnerTexts()).slice(0, 3).join()
     const before = await shown()
     await until('more new rows', async () => (await newRows.innerText()) !== firstCount)
     expect(await shown()).toBe(before)
