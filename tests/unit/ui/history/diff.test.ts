@@ -123,11 +123,12 @@ describe('diff folding', () => {
 
   it('begins with the edit, and joins only what was folded or equal before it', () => {
     expect(foldsOf(shown(rows, { foldStart: true }))).toEqual([
-      'apiVersion, kind, metadata, spec: 14 lines, equal or server-managed',
+      'apiVersion, kind, metadata, spec: 16 lines, equal or server-managed',
       'status: 4 lines, server-managed: unchanged',
     ])
+    // Two equal lines between the folds were too few for a fold of their own.
     const visible = (items: ReturnType<typeof shown>) => items.filter(({ kind }) => kind === 'row')
-    expect(visible(shown(rows, { foldStart: true }))).toEqual(visible(shown(rows)))
+    expect(visible(shown(rows, { foldStart: true }))).toEqual(visible(shown(rows)).slice(2))
     expect(shown(rows, { foldStart: true, opened: new Set(['start']) })).toEqual(shown(rows))
     const ofStatus = rowsOf(manifest(4, 100, 4), manifest(4, 101, 3))
     expect(shown(ofStatus, { foldStart: true })).toEqual(shown(ofStatus))
