@@ -2,11 +2,10 @@ import { prepare } from './prepare.mjs'
 import { at, projectDir, typeScriptLoader } from './project.mjs'
 import { main, runStep } from './runStep.mjs'
 
-/** `npm run screens` takes a screenshot of every screen, for reviewing a visual change. */
+/** `npm run screens [name…]` takes screenshots of the named screens, or of all, for reviewing a visual change. */
 await main(async () => {
   await prepare({ webUi: true })
-  const { code } = await runStep(process.execPath, [...typeScriptLoader, at('tests/bench/screens.ts')], {
-    cwd: projectDir,
-  })
+  const command = [...typeScriptLoader, at('tests/bench/screens.ts'), ...process.argv.slice(2)]
+  const { code } = await runStep(process.execPath, command, { cwd: projectDir })
   process.exitCode = code
 })

@@ -5,16 +5,16 @@ import { startRecordedProduct } from '../support/product/recordedProduct'
 import { until } from '../support/until'
 
 /**
- * Takes screenshots of every page in both themes and at four widths, for visual review. `npm run screens` writes them
- * to `.cache/screens` with a gallery page.
+ * Takes screenshots of every page in both themes and at three widths, for visual review. `npm run screens` writes them
+ * to `.cache/screens` with a gallery page. Its arguments are the names of the screens to take, if not all.
  */
 
 const folder = join(import.meta.dirname, '../../.cache/screens')
-const widths = [360, 900, 1440, 2560]
+const widths = [390, 1280, 1920]
 const themes = ['light', 'dark'] as const
 const failedRollout = 'workloads/Deployment/shop-prod/api?range=2026-11-22T11:53:00Z..2026-11-22T11:55:30Z'
 const flags = encodeURIComponent('/registry/configmaps/shop-prod/feature-flags')
-const screens: Readonly<Record<string, string>> = {
+const allScreens: Readonly<Record<string, string>> = {
   clusters: '/',
   overview: '/c/demo/overview',
   incidents: '/c/demo/incidents',
@@ -22,11 +22,15 @@ const screens: Readonly<Record<string, string>> = {
   members: '/c/demo/members',
   leases: '/c/demo/members/leases',
   revisions: '/c/demo/revisions',
-  workloads: '/c/recorded/workloads',
+  workloads: '/c/demo/workloads',
+  'recorded-workloads': '/c/recorded/workloads',
   workload: `/c/recorded/${failedRollout}`,
   'stale-config': '/c/recorded/workloads/configuration',
   drift: '/c/recorded/workloads/drift',
-  history: '/c/recorded/history',
+  releases: '/c/demo/workloads/releases',
+  history: '/c/demo/history',
+  'all-history': '/history',
+  'recorded-history': '/c/recorded/history',
   requests: '/c/demo/history/requests',
   object: `/c/recorded/history/object?key=${flags}`,
   keys: '/c/recorded/keys',
@@ -46,6 +50,16 @@ const screens: Readonly<Record<string, string>> = {
 }
 const settleMs = 2_000
 
+const names = process.argv.slice(2)
+const unknown = names.filter((name) => !Object.hasOwn(allScreens, name))
+if (unknown.length > 0) {
+  console.error(`Unknown screen: ${unknown.join(', ')}. The screens are ${Object.keys(allScreens).join(', ')}.`)
+  process.exit(2)
+}
+const screens = Object.fromEntries(
+  Object.entries(allScreens).filter(([name]) => names.length === 0 || names.includes(name)),
+)
+
 await rm(folder, { recursive: true, force: true })
 await mkdir(folder, { recursive: true })
 const product = await startRecordedProduct()
@@ -56,7 +70,7 @@ try {
     const context = await browser.newContext({ colorScheme: theme, timezoneId: 'UTC' })
     const page = await context.newPage()
     for (const [name, path] of Object.entries(screens)) {
-      await page.setViewportSize({ width: widths[0] ?? 360, height: 900 })
+      await page.setViewportSize({ width: widths[0] ?? 390, height: 900 })
       await page.goto(`${product.address}${path}`)
       for (const width of widths) {
         await page.setViewportSize({ width, height: 900 })

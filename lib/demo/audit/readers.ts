@@ -1,4 +1,5 @@
 import type { ObjectStore } from '../kube/objectStore'
+import { dataNamespace } from '../story/names'
 import type { AuditLog, DemoRequest } from './auditLog'
 import { kubectl, person, type Requester } from './requester'
 
@@ -30,10 +31,10 @@ const periodicRequests: readonly PeriodicRequest[] = [
       verb: 'create',
       resource: 'deployments',
       group: 'apps',
-      namespace: 'data',
+      namespace: dataNamespace,
       code: 403,
       tookMs: 1,
-      uri: '/apis/apps/v1/namespaces/data/deployments',
+      uri: `/apis/apps/v1/namespaces/${dataNamespace}/deployments`,
     }),
   },
   {

@@ -1,5 +1,6 @@
 import type { Actor } from '../kube/fieldOwnership'
 import type { KubeObject } from '../kube/objects'
+import { platformNamespace } from '../story/names'
 
 /** The sender of a request, as it appears in an audit log. */
 export interface Requester {
@@ -30,7 +31,7 @@ export const kubectl = `kubectl/${release}`
 const tools: Readonly<Record<string, Requester>> = {
   'argocd-controller': account('argocd', 'argocd-application-controller', 'argocd-application-controller/v3.1.0'),
   'external-secrets': account('external-secrets', 'external-secrets', 'external-secrets/v0.20.1'),
-  eventlistenersink: account('platform', 'build-trigger', 'eventlistenersink/v0.33.0'),
+  eventlistenersink: account(platformNamespace, 'build-trigger', 'eventlistenersink/v0.33.0'),
   controller: account('tekton-pipelines', 'tekton-pipelines-controller', 'controller/v1.6.0'),
   'cilium-agent': account('kube-system', 'cilium', 'cilium-agent/v1.18.2'),
   helm: person('ada', 'Helm/3.19.0'),

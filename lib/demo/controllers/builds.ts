@@ -1,11 +1,12 @@
 import { ownerReference } from '../kube/objectStore'
 import type { PipelineRun } from '../kube/objects'
+import { imageOf, platformNamespace } from '../story/names'
 import { podOf, podTemplate } from './podTemplates'
 import { type Controller, managers, type World } from './world'
 
 /** Runs a CI pipeline as Tekton does, with the endpoint that a network plugin adds to each of its Pods. */
 
-const namespace = 'platform'
+const namespace = platformNamespace
 const [trigger, tekton, cilium] = [
   { manager: 'eventlistenersink' },
   { manager: 'controller' },
@@ -14,7 +15,7 @@ const [trigger, tekton, cilium] = [
 const keptBuilds = 3
 const template = podTemplate({
   labels: { app: 'build' },
-  image: 'registry.example.com/platform/builder:1.4.0',
+  image: imageOf('builder', '1.4.0'),
   restartPolicy: 'OnFailure',
 })
 

@@ -1,10 +1,10 @@
 import type { Timers } from '../controllers/timers'
 import type { WriteQueue } from '../kube/objectStore'
 import type { LeaseCalls } from '../leases'
-import type { Random } from '../random'
+import { createRandom, type Random } from '../random'
 
 /**
- * Simulates applications that use etcd directly: configuration, flags, locks, sessions, counters and reports. The
+ * Simulates applications that use etcd directly: configuration, flags, locks, sessions, counters, job results and reports. The
  * reports grow the database for some hours, and then the oldest are overwritten.
  */
 export interface ApplicationKeyWriter {
@@ -22,6 +22,7 @@ export function createApplicationKeys(options: {
   nowMs: () => number
 }): ApplicationKeyWriter {
   const { writer, random, timers, nowMs } = options
+  let jobSlot = Math.floor(nowMs() / jobEveryMs)
   const orders = () => Math.floor(nowMs() / 20_000) % 100_000
   const putConfig = (service: string, timeoutMs: number) => {
     const config = { service, pool: { min: 2, max: 16 }, timeoutMs, features: ['search', 'wishlist'] }
@@ -43,6 +44,15 @@ export function createApplicationKeys(options: {
         const number = Math.floor(nowMs() / reportEveryMs) % maxReports
         writer.put(`/reports/${String(number).padStart(4, '0')}`, reportOf(orders()))
       }
+      const slot = Math.floor(nowMs() / jobEveryMs)
+      if (slot !== jobSlot) {
+        jobSlot = slot
+        writer.put(jobKeyOf(slot), JSON.stringify({ status: 'succeeded', tookMs: random.integer(40, 9_000) }))
+        writer.remove(jobKeyOf(slot - keptJobs))
+      }
+      // These edits are among the results, and must not be folded with them.
+      if (timers.due('app/job-settings', 800_000))
+        writer.put('/jobs/results/settings.json', JSON.stringify({ keep: keptJobs, workers: random.integer(2, 64) }))
       if (timers.due('app/config', 500_000)) putConfig(random.pick(services), random.integer(4, 20) * 250)
       if (timers.due('app/flag', 700_000))
         writer.put(`/app/feature-flags/${random.pick(flags)}`, `${random.integer(1, 20) * 5}%`)
@@ -68,6 +78,11 @@ export function createApplicationKeys(options: {
     },
   }
 }
+
+const jobEveryMs = 20_000
+const keptJobs = 30
+/** The key follows from the time, so that a restarted demo deletes the results of the earlier run. */
+const jobKeyOf = (slot: number) => `/jobs/results/${createRandom(slot).uuid()}`
 
 /** At 60 KiB each, the reports use a quarter of the demo's quota. */
 const maxReports = 270

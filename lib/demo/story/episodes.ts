@@ -28,7 +28,7 @@ export const episodes: readonly DemoEpisode[] = [
 ]
 
 /** Recurring episodes skip these applications, so that the scenarios in script.ts are easy to follow. */
-const isScripted = ({ metadata }: KubeObject) => /^(checkout|notifier)/.test(metadata.name)
+const isScripted = ({ metadata }: KubeObject) => /^(checkout|notifier|recommendations)/.test(metadata.name)
 
 /** Picks a Deployment that is fully rolled out and available. */
 function stableDeployment(world: World): Deployment | null {

@@ -1,5 +1,6 @@
 import { podTemplate } from '../controllers/podTemplates'
 import type { World } from '../controllers/world'
+import { imageOf, platformNamespace } from './names'
 
 const nodeNames = ['control-plane-1', 'worker-1', 'worker-2', 'worker-3', 'worker-4']
 
@@ -60,7 +61,7 @@ export function initialNodes(world: World): void {
 export function initialDaemonSets(world: World): void {
   for (const { namespace, name, image } of [
     { namespace: 'kube-system', name: 'kube-proxy', image: 'registry.k8s.io/kube-proxy:v1.34.2' },
-    { namespace: 'platform', name: 'node-exporter', image: 'registry.example.com/platform/node-exporter:1.8.2' },
+    { namespace: platformNamespace, name: 'node-exporter', image: imageOf('node-exporter', '1.8.2') },
   ]) {
     const labels = { app: name }
     world.objects.create(

@@ -3,13 +3,13 @@ import type { World } from '../controllers/world'
 import { createRoles } from './access'
 import { installDatabase } from './database'
 import { initialDaemonSets, initialNodes } from './initialNodes'
+import { dataNamespace, imageOf, platformNamespace } from './names'
+import { installRecommendations, production, staging } from './recommendations'
 
 /** The initial objects of the sample shop that the demo cluster runs. */
 
 export const argo = { manager: 'argocd-controller', operation: 'Apply' } as const
 const apply = { manager: 'kubectl-client-side-apply' } as const
-
-const registry = 'registry.example.com'
 
 interface Shop {
   readonly namespace: string
@@ -24,9 +24,9 @@ const shopDeployments: readonly Shop[] = [
   { namespace: 'shop', name: 'checkout', replicas: 3, port: 8081, version: '1.9.3' },
   { namespace: 'shop', name: 'payments', replicas: 2, port: 8082, version: '4.2.1' },
   { namespace: 'shop', name: 'search', replicas: 3, port: 8083, version: '0.31.0' },
-  { namespace: 'data', name: 'ingest', replicas: 2, port: 9000, version: '3.0.7' },
-  { namespace: 'platform', name: 'api-gateway', replicas: 3, port: 8443, version: '5.6.2' },
-  { namespace: 'platform', name: 'notifier', replicas: 1, port: 8090, version: '1.1.0' },
+  { namespace: dataNamespace, name: 'ingest', replicas: 2, port: 9000, version: '3.0.7' },
+  { namespace: platformNamespace, name: 'api-gateway', replicas: 3, port: 8443, version: '5.6.2' },
+  { namespace: platformNamespace, name: 'notifier', replicas: 1, port: 8090, version: '1.1.0' },
 ]
 
 export const setupSteps: readonly ((world: World) => void)[] = [
@@ -36,12 +36,15 @@ export const setupSteps: readonly ((world: World) => void)[] = [
   createRoles,
   ...shopDeployments.map((shop) => (world: World) => createShop(world, shop)),
   installDatabase,
+  (world) => installRecommendations(world, staging, '0.10.7'),
+  (world) => installRecommendations(world, production, '0.10.6'),
   createCronJobs,
   createAutoscaler,
 ]
 
 function createNamespaces({ objects }: World): void {
-  for (const name of ['default', 'kube-system', 'kube-node-lease', 'shop', 'data', 'platform']) {
+  const own = ['shop', dataNamespace, platformNamespace, staging.namespace, production.namespace]
+  for (const name of ['default', 'kube-system', 'kube-node-lease', ...own]) {
     objects.create(
       'Namespace',
       {
@@ -67,7 +70,7 @@ export function createShop(world: World, shop: Shop): void {
     {
       metadata: { name: configMap, namespace, labels },
       data: {
-        'app.yaml': `logLevel: info\ntimeoutMs: ${random.integer(2, 9) * 250}\nretries: 3\nupstreams:\n  - http://api-gateway.platform\n`,
+        'app.yaml': `logLevel: info\ntimeoutMs: ${random.integer(2, 9) * 250}\nretries: 3\nupstreams:\n  - http://api-gateway.${platformNamespace}\n`,
         GREETING: `Welcome to ${name}`,
         ...(name === 'checkout' && { PAYMENTS_URL: 'http://payments.shop' }),
       },
@@ -98,7 +101,7 @@ export function createShop(world: World, shop: Shop): void {
     },
     argo,
   )
-  const image = `${registry}/${namespace}/${name}:${version}`
+  const image = imageOf(name, version)
   const configKey = name === 'checkout' ? 'PAYMENTS_URL' : undefined
   objects.create(
     'Deployment',
@@ -131,12 +134,12 @@ function address(world: World): { clusterIP: string; clusterIPs: string[] } {
 
 function createCronJobs(world: World): void {
   for (const { namespace, name, schedule } of [
-    { namespace: 'data', name: 'backup', schedule: '*/30 * * * *' },
+    { namespace: dataNamespace, name: 'backup', schedule: '*/30 * * * *' },
     { namespace: 'shop', name: 'price-report', schedule: '*/20 * * * *' },
   ]) {
     const template = podTemplate({
       labels: { app: name },
-      image: `${registry}/${namespace}/${name}:1.0.4`,
+      image: imageOf(name, '1.0.4'),
       restartPolicy: 'OnFailure',
       args: ['--once'],
     })

@@ -5,6 +5,8 @@ import { grantClusterAdmin, revokeClusterAdmin, widenDeployRole } from './access
 import { pinDatabaseSessions, upgradePostgresRelease } from './database'
 import { badRelease, type DemoEpisode, disruptNode, editConfigOf, releaseOf } from './episodes'
 import { argo, setupSteps } from './initialWorld'
+import { platformNamespace } from './names'
+import { production, staging, upgradeRecommendations } from './recommendations'
 
 /** A one-time event in the sample shop's generated history. Events of etcd itself are in `history/memberStory.ts`. */
 export interface Scene {
@@ -21,7 +23,7 @@ export const setupScript = (everyMs: number): Scene[] =>
 const minutesAgo = (minutes: number, run: Scene['run']): Scene => ({ atMs: demoHistoryMs - minutes * 60_000, run })
 
 export const historyScript: readonly Scene[] = [
-  ...setupScript(35_000),
+  ...setupScript(31_000),
   minutesAgo(55, (world) => releaseOf(world, 'checkout')),
   minutesAgo(49, widenDeployRole),
   minutesAgo(45, (world, schedule) => badRelease(world, schedule, 'missing')),
@@ -34,7 +36,9 @@ export const historyScript: readonly Scene[] = [
   minutesAgo(17, upgradePostgresRelease),
   minutesAgo(14.5, (world) => editConfigOf(world, world.objects.get('ConfigMap', 'shop', 'payments-config'))),
   minutesAgo(14, renamePaymentsUrl),
+  minutesAgo(12, (world) => upgradeRecommendations(world, staging, '0.10.8')),
   minutesAgo(10, pinDatabaseSessions),
+  minutesAgo(8, (world) => upgradeRecommendations(world, production, '0.10.7')),
   minutesAgo(6, (world) => releaseOf(world, 'checkout')),
 ]
 
@@ -53,7 +57,7 @@ function renamePaymentsUrl({ objects }: World): void {
 function fightOverReplicas(...[{ objects }, schedule]: Parameters<Scene['run']>): void {
   for (let turn = 0; turn < 8; turn++) {
     schedule(turn * 15_000, () => {
-      const deployment = objects.get('Deployment', 'platform', 'notifier')
+      const deployment = objects.get('Deployment', platformNamespace, 'notifier')
       if (deployment === null) return
       const isManual = turn % 2 === 0
       objects.update<'Deployment'>(deployment, isManual ? { manager: 'kubectl-patch' } : argo, (draft) => {
