@@ -1,5 +1,4 @@
 import type { ObjectStore } from '../kube/objectStore'
-import { dataNamespace } from '../story/names'
 import type { AuditLog, DemoRequest } from './auditLog'
 import { kubectl, person, type Requester } from './requester'
 
@@ -31,10 +30,10 @@ const periodicRequests: readonly PeriodicRequest[] = [
       verb: 'create',
       resource: 'deployments',
       group: 'apps',
-      namespace: dataNamespace,
+      namespace: 'data',
       code: 403,
       tookMs: 1,
-      uri: `/apis/apps/v1/namespaces/${dataNamespace}/deployments`,
+      uri: '/apis/apps/v1/namespaces/data/deployments',
     }),
   },
   {

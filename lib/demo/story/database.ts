@@ -1,12 +1,12 @@
 import { podTemplate } from '../controllers/podTemplates'
 import type { World } from '../controllers/world'
 import { annotationsOf, helm, runHelm } from './helm'
-import { dataNamespace, imageOf } from './names'
+import { imageOf } from './names'
 import { nextVersion } from './nextVersion'
 
 /** The shop's database, which is a Helm release. */
 
-const release = { name: 'postgres', namespace: dataNamespace }
+const release = { name: 'postgres', namespace: 'data' }
 const { name, namespace } = release
 
 export function installDatabase(world: World): void {

@@ -3,8 +3,7 @@ import type { World } from '../controllers/world'
 import { createRoles } from './access'
 import { installDatabase } from './database'
 import { initialDaemonSets, initialNodes } from './initialNodes'
-import { dataNamespace, imageOf, platformNamespace } from './names'
-import { installRecommendations, production, staging } from './recommendations'
+import { imageOf, platformNamespace } from './names'
 
 /** The initial objects of the sample shop that the demo cluster runs. */
 
@@ -24,7 +23,7 @@ const shopDeployments: readonly Shop[] = [
   { namespace: 'shop', name: 'checkout', replicas: 3, port: 8081, version: '1.9.3' },
   { namespace: 'shop', name: 'payments', replicas: 2, port: 8082, version: '4.2.1' },
   { namespace: 'shop', name: 'search', replicas: 3, port: 8083, version: '0.31.0' },
-  { namespace: dataNamespace, name: 'ingest', replicas: 2, port: 9000, version: '3.0.7' },
+  { namespace: 'data', name: 'ingest', replicas: 2, port: 9000, version: '3.0.7' },
   { namespace: platformNamespace, name: 'api-gateway', replicas: 3, port: 8443, version: '5.6.2' },
   { namespace: platformNamespace, name: 'notifier', replicas: 1, port: 8090, version: '1.1.0' },
 ]
@@ -36,27 +35,27 @@ export const setupSteps: readonly ((world: World) => void)[] = [
   createRoles,
   ...shopDeployments.map((shop) => (world: World) => createShop(world, shop)),
   installDatabase,
-  (world) => installRecommendations(world, staging, '0.10.7'),
-  (world) => installRecommendations(world, production, '0.10.6'),
   createCronJobs,
   createAutoscaler,
 ]
 
-function createNamespaces({ objects }: World): void {
-  const own = ['shop', dataNamespace, platformNamespace, staging.namespace, production.namespace]
-  for (const name of ['default', 'kube-system', 'kube-node-lease', ...own]) {
-    objects.create(
-      'Namespace',
-      {
-        metadata: { name, labels: { 'kubernetes.io/metadata.name': name } },
-        spec: { finalizers: ['kubernetes'] },
-        status: { phase: 'Active' },
-      },
-      apply,
-    )
-    const account = { metadata: { name: 'default', namespace: name } }
-    objects.create('ServiceAccount', account, { manager: 'kube-controller-manager' })
-  }
+function createNamespaces(world: World): void {
+  for (const name of ['default', 'kube-system', 'kube-node-lease', 'shop', 'data', platformNamespace])
+    createNamespace(world, name)
+}
+
+export function createNamespace({ objects }: World, name: string): void {
+  objects.create(
+    'Namespace',
+    {
+      metadata: { name, labels: { 'kubernetes.io/metadata.name': name } },
+      spec: { finalizers: ['kubernetes'] },
+      status: { phase: 'Active' },
+    },
+    apply,
+  )
+  const account = { metadata: { name: 'default', namespace: name } }
+  objects.create('ServiceAccount', account, { manager: 'kube-controller-manager' })
 }
 
 export function createShop(world: World, shop: Shop): void {
@@ -134,7 +133,7 @@ function address(world: World): { clusterIP: string; clusterIPs: string[] } {
 
 function createCronJobs(world: World): void {
   for (const { namespace, name, schedule } of [
-    { namespace: dataNamespace, name: 'backup', schedule: '*/30 * * * *' },
+    { namespace: 'data', name: 'backup', schedule: '*/30 * * * *' },
     { namespace: 'shop', name: 'price-report', schedule: '*/20 * * * *' },
   ]) {
     const template = podTemplate({

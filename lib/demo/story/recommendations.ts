@@ -1,6 +1,7 @@
 import { podTemplate } from '../controllers/podTemplates'
 import type { World } from '../controllers/world'
 import { annotationsOf, helm, type Release, runHelm } from './helm'
+import { createNamespace } from './initialWorld'
 import { imageOf } from './names'
 
 /** A Helm chart of 14 objects, which is installed in two namespaces. Staging is one version ahead. */
@@ -26,6 +27,7 @@ export function installRecommendations(world: World, release: Release, version: 
     labels: { app: name, ...chartLabels(version) },
     annotations: annotationsOf(release),
   })
+  createNamespace(world, namespace)
   runHelm(world, release, () => {
     for (const name of components) {
       const labels = { app: name }

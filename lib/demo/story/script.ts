@@ -6,7 +6,7 @@ import { pinDatabaseSessions, upgradePostgresRelease } from './database'
 import { badRelease, type DemoEpisode, disruptNode, editConfigOf, releaseOf } from './episodes'
 import { argo, setupSteps } from './initialWorld'
 import { platformNamespace } from './names'
-import { production, staging, upgradeRecommendations } from './recommendations'
+import { installRecommendations, production, staging, upgradeRecommendations } from './recommendations'
 
 /** A one-time event in the sample shop's generated history. Events of etcd itself are in `history/memberStory.ts`. */
 export interface Scene {
@@ -23,8 +23,10 @@ export const setupScript = (everyMs: number): Scene[] =>
 const minutesAgo = (minutes: number, run: Scene['run']): Scene => ({ atMs: demoHistoryMs - minutes * 60_000, run })
 
 export const historyScript: readonly Scene[] = [
-  ...setupScript(31_000),
+  ...setupScript(35_000),
+  minutesAgo(58, (world) => installRecommendations(world, staging, '0.10.7')),
   minutesAgo(55, (world) => releaseOf(world, 'checkout')),
+  minutesAgo(52, (world) => installRecommendations(world, production, '0.10.6')),
   minutesAgo(49, widenDeployRole),
   minutesAgo(45, (world, schedule) => badRelease(world, schedule, 'missing')),
   minutesAgo(38, (world) => startBuild(world, 'broken')),

@@ -38,7 +38,7 @@ describe('the demo’s audit log', () => {
       new Set(['system:serviceaccount:kube-system:deployment-controller']),
     )
     expect(usersOf('configmaps', 'create')).toEqual(
-      new Set(['system:serviceaccount:argocd:argocd-application-controller', 'ada@shop.example']),
+      new Set(['system:serviceaccount:argocd:argocd-application-controller']),
     )
     expect(usersOf('pods', 'list')).toEqual(new Set(['system:serviceaccount:monitoring:pod-exporter']))
     expect(requests.some(({ code }) => code === 403)).toBe(true)

@@ -25,7 +25,7 @@ function simulate(minutes: number) {
 describe(`the demo workload (seed ${seed})`, () => {
   it('makes every workload available', () => {
     const { world } = simulate(0)
-    expect(world.objects.list('Deployment')).toHaveLength(11)
+    expect(world.objects.list('Deployment')).toHaveLength(7)
     for (const { spec, status } of world.objects.list('Deployment')) {
       expect(status.availableReplicas).toBe(spec.replicas)
     }

@@ -7,6 +7,7 @@ import { cleanupCutoffs } from '@/lib/collector/cleanup'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { endpoints, recommendedRetention } from '@/lib/contract'
 import { dayMs } from '@/lib/core/time/lengths'
+import { imageOf } from '@/lib/demo/story/names'
 import { maskedReader } from '@/lib/redaction/maskedReader'
 import { openOperatorWriter } from '@/lib/store'
 import { kindsOf } from '../../support/history/caveats'
@@ -15,7 +16,7 @@ import { scriptedDay, setImage } from '../../support/history/scriptedDay'
 import { runCli } from '../../support/product/runCli'
 
 const startMs = Date.UTC(2026, 0, 1)
-const image = (tag: string) => `registry.example.com/shop/payments:${tag}`
+const image = (tag: string) => imageOf('payments', tag)
 const title = 'Deployment shop/payments cannot pull its image'
 const timeout = 120_000
 
@@ -151,7 +152,7 @@ it('leaves a healthy deploy its own row, although its author broke another workl
   timeout,
 }, async () => {
   const both = (world) => {
-    setImage('search', 'registry.example.com/shop/search:1.0.0')(world)
+    setImage('search', imageOf('search', '1.0.0'))(world)
     setImage('payments', image('5.0-rcl'))(world)
   }
   const day = await scriptedDay({ startMs, minutes: 12, script: { 5: both } })

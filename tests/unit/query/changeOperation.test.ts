@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest'
 import { nearbyRows } from '@/app/_screens/history/object/prepareNearby'
 import { limitedReader } from '@/lib/access/limitedReader'
+import { imageOf as image } from '@/lib/demo/story/names'
 import { operationsOfAnySize } from '@/lib/format/changeEntries'
 import { changeOperation } from '@/lib/query/operations/changeOperation'
 import { seededRandom } from '../../support/generators/seededRandom'
@@ -71,7 +72,6 @@ it("credits nobody with another's change among the nearby ones", async () => {
 })
 
 it('shows the diff, the outcome and the incident of a sync, and blames no other', { timeout: 120_000 }, async () => {
-  const image = (name: string, tag: string) => `registry.example.com/shop/${name}:${tag}`
   const day = await scriptedDay({
     startMs: Date.UTC(2026, 0, 1),
     minutes: 12,

@@ -7,6 +7,7 @@ import { downloads } from '@/lib/api/handlers'
 import { endpoints } from '@/lib/contract'
 import { timeOf } from '@/lib/core/time/instant'
 import { hourMs, minuteMs } from '@/lib/core/time/lengths'
+import { imageOf as image } from '@/lib/demo/story/names'
 import { totalsText } from '@/lib/format/summary'
 import { openOperatorWriter } from '@/lib/store'
 import { quoting } from '../../../support/alerts/sentTexts'
@@ -14,7 +15,6 @@ import { replayedCluster } from '../../../support/history/replayedCluster'
 import { scriptedDay, setEntry, setImage } from '../../../support/history/scriptedDay'
 
 const startMs = Date.UTC(2026, 0, 1)
-const image = (name: string, tag: string) => `registry.example.com/shop/${name}:${tag}`
 const minuteOf = (time: string | null) => time && Math.floor((Date.parse(time) - startMs) / minuteMs)
 const rowsOf = ({ items }) =>
   items.map(({ state, from, title, author, outcome }) => [state, minuteOf(from), title, author, outcome])
