@@ -133,6 +133,10 @@ export interface ChangeFilter {
   readonly keyPart?: Uint8Array
   /** [from, to) over raw key bytes. */
   readonly keyRange?: { from: Uint8Array; to: Uint8Array }
+  /** Leaves out the keys with these prefixes. */
+  readonly notUnder?: readonly string[]
+  /** Leaves out the creations and deletions of the keys with these prefixes. */
+  readonly onlyUpdatesUnder?: readonly string[]
   /** Leaves out the updates of these keys. */
   readonly notUpdatesOf?: readonly Uint8Array[]
   readonly resources?: readonly string[]

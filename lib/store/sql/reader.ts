@@ -10,6 +10,7 @@ import { createNotifyReader } from './alerts/notifyReader'
 import { createAuditReader } from './audit/auditReader'
 import { readNewestLink } from './chain/historyHead'
 import { createActivityReader } from './changes/read/activityReader'
+import { countAroundPrefixes, listAroundPrefixes } from './changes/read/aroundPrefixes'
 import { readChangeKinds } from './changes/read/changeKinds'
 import { createChangesReader } from './changes/read/changesReader'
 import { readCommitMark } from './changes/read/commitOrder'
@@ -130,7 +131,7 @@ function createQueries(db: Database): Queries {
   const parts = { ...strings, statements, epochs, values, pruned: createPrunedState(statements) }
   const valueAt = createValueAt(parts)
   const { differences, valueIdOf } = createCompareReader(parts)
-  const changes = createChangesReader(parts)
+  const changes = listAroundPrefixes(createChangesReader(parts))
 
   return {
     engine: db.engine,
@@ -153,7 +154,7 @@ function createQueries(db: Database): Queries {
     chainHead: async (cluster) => readNewestLink(statements, cluster.id).hash?.toString('hex') ?? null,
     changes,
     changeKinds: async (cluster, committed) => readChangeKinds(parts, cluster.id, committed),
-    countChanges: (...args) => countChanges(parts, ...args),
+    countChanges: countAroundPrefixes((...args) => countChanges(parts, ...args)),
     ...createKeysReader(parts),
     valueAt,
     differences,

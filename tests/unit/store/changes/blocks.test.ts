@@ -149,6 +149,7 @@ function randomFilter(random: () => number, rows, usersOf) {
     pick(['ada', 'ben', 'zoe']),
     pick(['ada', 'helm', 'e']),
   ]
+  const skipped = [`/registry/${other.resource}/`, keyText(other), keyText(one).slice(0, -1)]
   const conditions = [
     listed('resources', 'resource', fields.resource),
     listed('namespaces', 'namespace', fields.namespace),
@@ -163,6 +164,11 @@ function randomFilter(random: () => number, rows, usersOf) {
     [{ text: 'plum' }, (row) => row.summary === 'plum'],
     [{ keyPart: Buffer.from(other.name) }, (row) => keyText(row).includes(other.name)],
     [{ notUpdatesOf: [one.key] }, (row) => row.op !== 'update' || keyText(row) !== keyText(one)],
+    [{ notUnder: skipped }, (row) => !skipped.some((start) => keyText(row).startsWith(start))],
+    [
+      { onlyUpdatesUnder: [prefix, keyText(other)] },
+      (row) => row.op === 'update' || ![prefix, keyText(other)].some((start) => keyText(row).startsWith(start)),
+    ],
     [{ fromMs: one.atMs }, (row) => row.atMs >= one.atMs],
     [{ toRevision: other.revision }, (row) => row.revision <= other.revision],
   ]
