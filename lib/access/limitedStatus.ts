@@ -20,13 +20,15 @@ export function withinNamespaces(row: ClusterRow, namespaces: readonly string[] 
   ]
   const namesOther = readFrom.some((name) => !namespaces.includes(name) && String(document.error ?? '').includes(name))
   const backfill = isJsonObject(document.backfill) ? document.backfill : null
-  if (all.length + outdated.length === 0 && !namesOther && backfill === null) return row
+  if (all.length + outdated.length === 0 && !namesOther && backfill === null && !document.corrections) return row
   const unreadable = all.filter(isVisible).map(({ key: _key, webhook: _webhook, ...rest }) => rest)
   // The summary in `error` names the same resources.
   const isSummaryHidden = unreadable.length < all.length && document.state !== 'reconnecting'
   const visible = {
     ...document,
     unreadable,
+    // Marked prefixes are outside all namespaces.
+    corrections: undefined,
     outdatedResources: outdated.filter(isVisible),
     // The progress counts the keys of all namespaces.
     ...(backfill && { backfill: { ...backfill, keys: null } }),

@@ -196,7 +196,10 @@ async function collectOwned(
     ...(overload.intervalFactor() > 1 && { intervalFactor: overload.intervalFactor() }),
     ...(settings.logs?.length && { readsLog: true }),
     ...((hasMetricsPorts(settings) || settings.prometheus) && { readsMemberMetrics: true }),
-    ...(settings.automation && { automation: [...settings.automation] }),
+    ...((settings.automation ?? settings.corrections) && {
+      automation: [...(settings.automation ?? []), ...(settings.corrections?.automation ?? [])],
+    }),
+    ...(settings.corrections && { corrections: settings.corrections }),
     ...(settings.peopleClients && { peopleClients: [...settings.peopleClients] }),
     ...(settings.profiles && { profiles: settings.profiles }),
     // These settings are stored because they still apply after the cluster is removed from the configuration.

@@ -1,4 +1,5 @@
 import type { AlertRuleInput, ChannelInput, ProfileInput, RoutineClass } from '../contract'
+import type { Corrections } from '../contract/clusters/corrections'
 import type { LinkTemplate } from '../contract/clusters/linkTemplate'
 import type { HeartbeatRule } from '../contract/history/heartbeats'
 import type { HealthRule, HealthScript } from '../core/cluster/healthRule'
@@ -117,6 +118,8 @@ export interface ClusterSettings {
   readonly audit?: AuditSettings | undefined
   /** Users that are not people, in addition to the built-in ones. */
   readonly automation?: readonly string[] | undefined
+  /** What an admin has marked. It changes lists and rules, and never what is recorded or kept. */
+  readonly corrections?: Corrections | undefined
   /** Field managers that people operate, in addition to the built-in ones. */
   readonly peopleClients?: readonly string[] | undefined
   /** Whether automation's writes to a resource are routine work. */

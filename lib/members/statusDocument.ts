@@ -71,6 +71,7 @@ function archivedSnapshot(last: ClusterSnapshot | undefined, atMs: number): Reco
     restrictions: [],
     lastSeen: last?.lastSeen,
     automation: last?.automation,
+    corrections: last?.corrections,
     peopleClients: last?.peopleClients,
   }
   return { document, atMs, fresh: true }

@@ -16,6 +16,16 @@ export function selectionOf(
   const text = where.text && foldCase(where.text)
   const hasPath = where.path === undefined ? () => true : changedPath(reader, cluster, where.path, where.ops)
   return {
+    ...selectionParams(where),
+    accepts: (change) =>
+      !(change.manager !== null && where.notManagers?.includes(change.manager)) &&
+      (text === undefined || foldCase(`${Buffer.from(change.key)}\n${change.summary ?? ''}`).includes(text)) &&
+      hasPath(change),
+  }
+}
+
+export function selectionParams(where: ChangeSelector): Pick<Subscription, 'params' | 'filter'> {
+  return {
     params: {
       resource: where.resources,
       namespace: where.namespaces,
@@ -31,10 +41,6 @@ export function selectionOf(
       significance: where.significances,
     },
     filter: (where.routine ?? namesObjects(where)) ? { routine: 'all' } : {},
-    accepts: (change) =>
-      !(change.manager !== null && where.notManagers?.includes(change.manager)) &&
-      (text === undefined || foldCase(`${Buffer.from(change.key)}\n${change.summary ?? ''}`).includes(text)) &&
-      hasPath(change),
   }
 }
 

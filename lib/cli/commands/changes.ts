@@ -1,5 +1,7 @@
-import { type Change, filterWaitMs, type ResponseOf, significancesOfPeople } from '../../contract'
+import { type Change, type Cluster, filterWaitMs, type ResponseOf, significancesOfPeople } from '../../contract'
+import { prefixesLeftOut } from '../../contract/history/correctedPrefixes'
 import { badRequest } from '../../core/errors'
+import { printKeyName } from '../../core/text/printedKey'
 import { parseInstant, timeOf } from '../../core/time/instant'
 import { authorOrManager } from '../../format/author'
 import { changeColumn, objectColumn, timeColumn, unknownAuthorsNote } from '../changeColumns'
@@ -104,8 +106,15 @@ export const changes = queryCommand(
       q: search,
       significance: includesAllWrites ? undefined : defaultSignificances(values.people),
     }
-    const isAllClusters =
-      values.cluster === undefined && !follow && (await source.request('clusters', {})).items.length > 1
+    const clusters = values.cluster === undefined && !follow ? (await source.request('clusters', {})).items : []
+    const isAllClusters = clusters.length > 1
+    const noteMarks = (listed: readonly Cluster[]) => {
+      const marked = [...new Set(listed.flatMap(({ notConfiguration = [] }) => notConfiguration))]
+      const hidden = prefixesLeftOut(marked, { ...filter, significance: filter.significance?.split(',') })
+      if (hidden.length === 0) return
+      const names = hidden.map((key) => printKeyName({ key })).join(', ')
+      terminal.note(`Marked as not configuration, and hidden: ${names}. Pass a prefix to show its changes.`)
+    }
     const table = new Table<Change & { cluster?: string }>(isAllClusters ? allClustersColumns : columns, terminal)
     const print = (items: readonly Change[]) => {
       if (values['search-all']) terminal.progress(null)
@@ -161,11 +170,13 @@ export const changes = queryCommand(
         limit,
       )
       await print(items.reverse())
+      noteMarks(clusters)
       noteRest(items.length === 0)
       if (hasOlder) terminal.note(olderChangesNote)
       return
     }
     const cluster = await chosenCluster(source, values.cluster)
+    noteMarks([cluster])
     const requestPage = (page: Partial<Parameters<'changes'>>) =>
       quietly(source)
         .request('changes', { ...filter, ...range, ...page, cluster: cluster.name })

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
-import { maxRetentionMs, minRetentionMs } from '../../contract'
+import { type Corrections, maxRetentionMs, minRetentionMs } from '../../contract'
+import { prefixProblem } from '../../contract/history/correctedPrefixes'
 import { readAge } from '../../core/parse/quantity'
 import { badSetting } from '../badSetting'
 import { boundedDurationMs } from '../durations'
@@ -72,6 +73,7 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
   if (metricsPods && (cluster.endpoints || discovery || cluster.metricsUrls)) {
     throw badSetting(where('metricsPods'), `${where('metricsPods')} cannot be set with endpoints or metricsUrls.`)
   }
+  const kubernetesPrefixes = (cluster.kubernetesPrefixes ?? clusterDefaults.kubernetesPrefixes).map(withoutSlash)
   return {
     ...(configContext.isSaved && { isSaved: true }),
     origin: configContext.isSaved ? 'saved' : 'file',
@@ -101,13 +103,14 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     hashIntervalMs: interval(cluster, where, 'hash') ?? clusterDefaults.hashIntervalMs,
     ...(cluster.intervals?.commit !== undefined && { commitIntervalMs: interval(cluster, where, 'commit') ?? 0 }),
     responseTimeoutMs: responseTimeoutMs(cluster, where),
-    kubernetesPrefixes: (cluster.kubernetesPrefixes ?? clusterDefaults.kubernetesPrefixes).map(withoutSlash),
+    kubernetesPrefixes,
     scope: recordingScopeOf(cluster.scope ?? {}, (list) => where('scope', list)),
     redact: redactOf(cluster, where),
     kubernetes,
     retention: retentionOf(cluster.retention, (name) => where('retention', name)) ?? undefined,
     audit: cluster.audit === undefined ? undefined : auditOf(cluster.audit, where, configContext),
     ...(cluster.automation && { automation: cluster.automation }),
+    ...(cluster.corrections && { corrections: correctionsOf(cluster.corrections, kubernetesPrefixes, where) }),
     ...(cluster.peopleClients && { peopleClients: cluster.peopleClients }),
     ...(cluster.links && { links: cluster.links.map((link) => ({ ...link, for: link.for ?? 'workloads' })) }),
     ...(cluster.routine && { routine: cluster.routine }),
@@ -116,6 +119,19 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     keepLogsMs: keepMsOf(cluster.keepLogs, where('keepLogs')),
     demo: false,
   }
+}
+
+function correctionsOf(
+  { automation = [], notConfiguration = [] }: NonNullable<ConfigCluster['corrections']>,
+  kubernetesPrefixes: readonly string[],
+  where: Where,
+): Corrections {
+  for (const [index, prefix] of notConfiguration.entries()) {
+    const problem = prefixProblem(prefix, kubernetesPrefixes)
+    const at = where('corrections', 'notConfiguration', index)
+    if (problem !== null) throw badSetting(at, `${at} ${problem}.`)
+  }
+  return { automation, notConfiguration }
 }
 
 function auditOf(

@@ -1,7 +1,9 @@
 import { z } from 'zod'
+import { correctionValue } from '../../contract/clusters/corrections'
 import { logMemberName, logTimeZone } from '../../contract/clusters/etcdLog'
 import { linkProblem } from '../../contract/clusters/linkTemplate'
 import { kubernetesClients } from '../../contract/history/authors'
+import { maxCorrections } from '../../contract/history/correctedPrefixes'
 import { isGuarded } from '../../contract/history/presets'
 import { redactionDefaultNames, redactionDefaults } from '../../core/cluster/redactionRule'
 import { parseJsonPath } from '../../core/json/jsonPath'
@@ -278,6 +280,19 @@ export const configCluster = z.strictObject({
   automation: optionalKey(
     z.array(z.string().min(1).max(200)).max(200),
     'Users whose changes the filter for [people](../guides/auditing.md#changes-by-people) leaves out. `*` matches any text.',
+  ),
+  corrections: optionalKey(
+    z.strictObject({
+      automation: optionalKey(
+        z.array(correctionValue).max(maxCorrections.automation),
+        'Users and field managers that are not people. Unlike `automation`, it does not shorten retention.',
+      ),
+      notConfiguration: optionalKey(
+        z.array(correctionValue).max(maxCorrections.notConfiguration),
+        'Prefixes outside Kubernetes whose writes are left out of lists of edits and of rules about edits.',
+      ),
+    }),
+    'What an admin has [marked](../guides/operations-and-noise.md#mark-an-author-or-a-prefix). It changes only lists and rules.',
   ),
   peopleClients: optionalKey(
     z.array(z.string().trim().min(1).max(200)).max(200),

@@ -48,6 +48,7 @@ import {
 import { authChangesQuery, authChangesResponse } from '../clusters/authChanges'
 import { backupReport, backupsResponse, restorePreview, restorePreviewQuery } from '../clusters/backup'
 import { cluster, health } from '../clusters/cluster'
+import { correction, correctionPreview, correctionsResponse } from '../clusters/corrections'
 import { demoSteps } from '../clusters/demoSteps'
 import { doctorReport } from '../clusters/doctor'
 import {
@@ -112,6 +113,7 @@ import {
   progressQuery,
   progressResponse,
   searchParams,
+  skipParams,
   valueQuery,
   valueResponse,
   verifyQuery,
@@ -327,7 +329,7 @@ export const endpoints = {
     jsonEndpoint(
       routes.allChanges,
       'List changes across clusters, newest first',
-      allChangesQuery.extend({ ...groupingParams, ...searchParams }),
+      allChangesQuery.extend({ ...groupingParams, ...searchParams, ...skipParams }),
       allChangesResponse,
     ),
   ),
@@ -349,6 +351,28 @@ export const endpoints = {
     'Accept that recorded resources have become forbidden',
     none,
     clusterChanged,
+  ),
+  corrections: clusterEndpoint(routes.corrections, 'List the marked authors and prefixes', none, correctionsResponse),
+  previewCorrection: clusterEndpoint(
+    routes.previewCorrection,
+    'Get what adding or removing a mark would change',
+    z.object(correction.shape),
+    correctionPreview,
+  ),
+  addCorrection: {
+    ...clusterEndpoint(
+      routes.addCorrection,
+      'Mark an author as automation, or a prefix as not configuration',
+      none,
+      correctionsResponse,
+    ),
+    body: correction,
+  },
+  removeCorrection: clusterEndpoint(
+    routes.removeCorrection,
+    'Remove the mark of an author or a prefix',
+    z.object(correction.shape),
+    correctionsResponse,
   ),
   clusterConnection: clusterEndpoint(
     routes.clusterConnection,
@@ -537,7 +561,7 @@ export const endpoints = {
     clusterEndpoint(
       routes.changes,
       'List changes',
-      changesQuery.extend({ ...groupingParams, ...searchParams }),
+      changesQuery.extend({ ...groupingParams, ...searchParams, ...skipParams }),
       changesResponse,
     ),
   ),

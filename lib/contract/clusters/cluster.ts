@@ -105,6 +105,7 @@ export const cluster = z.object({
   demo: z.boolean(),
   labels: clusterLabels.describe('Labels from the configuration.'),
   links: clusterLinks,
+  notConfiguration: z.array(z.string()).optional().describe('Marked prefixes, which lists of edits leave out.'),
   commandTarget: commandTarget.optional(),
   version: z.string().nullable().describe('The lowest server version among the members.'),
   state: collectorState,

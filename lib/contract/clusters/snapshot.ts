@@ -12,6 +12,7 @@ import {
   lostSight,
   restriction,
 } from './cluster'
+import { corrections } from './corrections'
 import { confirmations, outdatedResource } from './freshness'
 import { member, memberUrls } from './member'
 import { prometheusCursor, prometheusStatus } from './prometheus'
@@ -71,7 +72,9 @@ export const clusterSnapshot = z.object({
   /** Set if the members' metrics ports or a Prometheus server are configured, whether or not they respond. */
   readsMemberMetrics: z.boolean().optional(),
   commandContext: z.string().nullish(),
+  /** It includes the authors that are marked. Retention reads the setting, and never this. */
   automation: z.array(z.string()).optional(),
+  corrections: corrections.optional(),
   links: clusterLinks,
   peopleClients: z.array(z.string()).optional(),
   /** The factor by which the interval between snapshots is longer than usual. Absent at the usual interval. */

@@ -25,7 +25,8 @@ export type SummaryQuery = z.output<typeof summaryQuery>
 const eventKind = z
   .enum(['incident', 'problem', 'leader-change', 'deploy', 'edit', 'rewrites', 'alert', 'check', 'gap'])
   .describe(
-    '`incident` is about etcd. A Kubernetes incident is a `deploy` if one is blamed for it, and otherwise a `problem`.',
+    '`incident` is about etcd. A Kubernetes incident is a `deploy` if one is blamed for it, and otherwise a `problem`. ' +
+      '`rewrites` are keys that a program keeps rewriting, creating or deleting.',
   )
 
 const eventState = z

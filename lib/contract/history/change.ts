@@ -162,6 +162,17 @@ export const changesQuery = z.object({
   ...pageParams,
 })
 
+const keyList = (maxKeys: number) =>
+  list(z.string()).refine((keys = []) => keys.length <= maxKeys, `at most ${maxKeys}`)
+
+/** A list reads on behind a program's output with these. */
+export const skipParams = {
+  onlyUpdatesUnder: keyList(20).describe(
+    'Comma-separated prefixes whose creations and deletions are left out. Write a comma as %2C.',
+  ),
+  notUpdatesOf: keyList(100).describe('Comma-separated keys whose updates are left out. Write a comma as %2C.'),
+}
+
 export const searchParams = {
   values: z.enum(['true', 'false']).optional().describe('With false, `q` does not search changed fields and lines.'),
 }

@@ -1,10 +1,12 @@
 import type { InputOf } from '../../contract'
+import { prefixesLeftOut } from '../../contract/history/correctedPrefixes'
 import { badRequest } from '../../core/errors'
 import { keyIfGiven, prefixOf, prefixRange } from '../../core/text/keyBytes'
 import { parseInstant } from '../../core/time/instant'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ClusterRow } from '../../store/store'
 import { authorFilterOf, routineOfPeople } from '../audit/authorFilter'
+import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { withStoredKey } from '../common/storedKey'
 
@@ -18,10 +20,12 @@ export async function changeFilter(
   input: FilterParams,
 ): Promise<ChangeFilter> {
   const filter = filterOf(await withStoredKey(scope, cluster, input), scope.nowMs)
-  const names = input.author?.map((name) => name.trim().replaceAll('%2C', ',')).filter((name) => name !== '')
+  const names = input.author?.map((name) => withCommas(name.trim())).filter((name) => name !== '')
   const by = await authorFilterOf(scope, cluster, { names, people: input.people === 'true' })
   if (by !== null) filter.by = by
   if (filter.significances?.includes('status') === false) filter.routine = await routineOfPeople(scope, cluster, names)
+  const marked = prefixesLeftOut(snapshotOf(cluster, scope.nowMs)?.document.corrections?.notConfiguration, input)
+  if (marked.length > 0) filter.notUnder = marked
   const requested = input.resource ?? []
   if (requested.length === 0) return filter
   const known = await scope.reader.resourcesOf(cluster)
@@ -32,6 +36,8 @@ export async function changeFilter(
   if (excluded.length > 0) filter.notResources = resolve(excluded)
   return filter
 }
+
+const withCommas = (item: string) => item.replaceAll('%2C', ',')
 
 type MutableFilter = { -readonly [K in keyof ChangeFilter]: ChangeFilter[K] }
 
@@ -44,6 +50,8 @@ function filterOf(input: FilterParams, nowMs: number): MutableFilter {
   if (key) filter.key = key
   const prefix = prefixOf(input)
   if (prefix.length > 0) filter.keyRange = prefixRange(prefix)
+  if (input.onlyUpdatesUnder?.length) filter.onlyUpdatesUnder = input.onlyUpdatesUnder.map(withCommas)
+  if (input.notUpdatesOf?.length) filter.notUpdatesOf = input.notUpdatesOf.map((one) => Buffer.from(withCommas(one)))
   if (input.epoch !== undefined) filter.epoch = input.epoch
   if (input.namespace?.length) filter.namespaces = input.namespace
   if (input.name) filter.name = input.name

@@ -1,4 +1,4 @@
-import type { Caveat, ConnectInput, ConnectionInput, DemoStep, ResponseOf } from '../../contract'
+import type { Caveat, ConnectInput, ConnectionInput, Corrections, DemoStep, ResponseOf } from '../../contract'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
 import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { AppError } from '../../core/errors'
@@ -89,6 +89,12 @@ export interface Connector {
   connectionOf(name: string): ResponseOf<'clusterConnection'>
   /** Renames a saved cluster's entry, or removes it for null, and applies that. `first` runs only if the entry can be changed. */
   replace<T>(name: string, newName: string | null, first: () => Promise<T>): Promise<T>
+  /** Changes a saved cluster's marks, and waits until lists use them. If `change` returns null, `first` does not run. */
+  correct(
+    name: string,
+    change: (current: Corrections) => Corrections | null,
+    first: () => Promise<void>,
+  ): Promise<Corrections>
 }
 
 /** Rejects with NOT_FOUND if the cluster does not exist. */

@@ -34,6 +34,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const degraded = asShown(members).flatMap(({ id, name, isLearner, degraded: reason }) =>
     reason === null || isLearner ? [] : [{ memberId: id, name, reason }],
   )
+  const notConfiguration = lastSnapshot?.corrections?.notConfiguration ?? []
   const unreadable = lastSnapshot?.unreadable ?? []
   const sizes = { ...sizesOf(members), ...lastSnapshot?.storage }
   // If the cluster's history cannot be read, the list must still show the other clusters.
@@ -62,6 +63,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     commandTarget: commandTargetOf(row),
     labels: lastSnapshot?.labels ?? {},
     ...(lastSnapshot?.links && { links: lastSnapshot.links }),
+    ...(notConfiguration.length > 0 && { notConfiguration }),
     version: lastSnapshot?.version ?? lastKnownVersion(members),
     ...(lastSnapshot?.readsLog && { readsLog: true }),
     ...(lastSnapshot?.lastObserved && { lastObserved: lastSnapshot.lastObserved }),

@@ -54,7 +54,8 @@ export async function prepareExport(scope: Scope, input: InputOf<'exportChanges'
   const head = await scope.reader.commitMark(await clusterOf(scope, name))
   const cluster = await clusterOf(scope, name)
   const resource = filters.preset?.length ? filters.preset.flatMap((one) => presets[one].resources) : filters.resource
-  const asked = await changeFilter(scope, cluster, { ...input, resource })
+  // An export is evidence, so a prefix that is marked as not configuration stays in it.
+  const { notUnder: _marked, ...asked } = await changeFilter(scope, cluster, { ...input, resource })
   const { toMs = scope.nowMs - (to === undefined ? authorDelayMs : 0), ...atAnyTime } = asked
   const next = after === undefined ? null : await continuationOf(scope, cluster, head, { after, toMs })
   const filter = next === null ? asked : { ...atAnyTime, committed: next.committed }

@@ -1,8 +1,10 @@
+import { isDeepStrictEqual } from 'node:util'
 import { type Environment, readFlag } from '../../config/environment'
 import type { ConfigCluster } from '../../config/schema/clusterSchema'
 import { isRemotelyReachable } from '../../config/server/externalAddress'
 import type { Clock } from '../../core/clock'
 import { AppError, badRequest, errorMessage } from '../../core/errors'
+import { snapshotOf } from '../../history/common/recordedSnapshot'
 import type { Connector } from '../../history/common/scope'
 import type { StoreReader } from '../../store'
 import type { Configuration } from '../configuration'
@@ -32,6 +34,11 @@ export function webConnector(
     configuration.settings.clusters.some((one) => one.name === name && one.isSaved)
       ? readSaved(configuration.settings.dataDir).find((one) => one.name === name)
       : undefined
+  function editableEntry(name: string): ConfigCluster {
+    const entry = savedEntry(name)
+    if (entry !== undefined) return entry
+    throw badRequest('cluster', `${name} was not connected here. Change it in the configuration.`)
+  }
   async function reload(subject: string) {
     await configuration.reload()
     if (configuration.status.error !== null) throw badRequest(subject, configuration.status.error)
@@ -47,13 +54,31 @@ export function webConnector(
     async replace(name, newName, first) {
       // If the clusters cannot be loaded as they are, a change would stop halfway.
       await reload('cluster')
-      const entry = savedEntry(name)
-      if (entry === undefined)
-        throw badRequest('cluster', `${name} was not connected here. Change it in the configuration.`)
+      const entry = editableEntry(name)
       const result = await first()
       writeSaved(configuration.settings.dataDir, name, newName === null ? null : { ...entry, name: newName })
       await reload('cluster')
       return result
+    },
+    async correct(name, change, first) {
+      const current = () => {
+        const { automation = [], notConfiguration = [] } = editableEntry(name).corrections ?? {}
+        return { automation, notConfiguration }
+      }
+      await reload('cluster')
+      if (change(current()) === null) return current()
+      await first()
+      // Another request can have changed the entry meanwhile.
+      const corrections = change(current()) ?? current()
+      writeSaved(configuration.settings.dataDir, name, { ...editableEntry(name), corrections })
+      await reload('cluster')
+      const reported = async () => {
+        const row = await reader.cluster(name)
+        return row && snapshotOf(row, clock.nowMs())?.document.corrections
+      }
+      for (let polls = 0; polls < maxPolls && !isDeepStrictEqual(await reported(), current()); polls++)
+        await clock.sleep(pollMs)
+      return corrections
     },
     contexts() {
       try {

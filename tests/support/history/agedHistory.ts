@@ -29,13 +29,14 @@ export async function runRetention(
   atMs: number,
   policy: RetentionPolicy = recommendedRetention,
   name = agedName,
+  settings: object = {},
 ) {
   const stop = new AbortController()
   const failures: string[] = []
   // The census is the last step of a run.
   const takeCensus: StoreWriter['takeCensus'] = (...args) => writer.takeCensus(...args).then(() => stop.abort())
   await superviseRetention({
-    clusters: [{ name, retention: policy }],
+    clusters: [{ name, retention: policy, ...settings }],
     writer: { ...writer, takeCensus },
     owner,
     clock: clockOf(() => atMs),

@@ -1,4 +1,5 @@
 import { hourMs } from '../../../lib/core/time/lengths'
+import { platformNamespace } from '../../../lib/demo/story/names'
 import { agedName } from './agedHistory'
 
 /** The requests that the benchmark times, and whose work the gate counts, on a history of `busyCluster.ts`. */
@@ -29,7 +30,7 @@ const lease = '/registry/leases/kube-node-lease/node-0'
 /** Each filter with values that match much, little and nothing. */
 const filters = {
   resource: ['leases', 'secrets', 'ingresses'],
-  namespace: ['kube-node-lease', 'platform', 'nowhere'],
+  namespace: ['kube-node-lease', platformNamespace, 'nowhere'],
   name: ['node-0', 'checkout', 'nothing'],
   prefix: ['/registry/leases/', '/registry/secrets/', '/nothing/'],
   key: [lease, configMap],
@@ -90,8 +91,9 @@ export async function busyRequests(get, { withPairs = true } = {}) {
   const rare = filtered.filter((one) =>
     /ada\b|nobody|helm|secrets|Aloha|zzyzx/.test(JSON.stringify(one).replace('metadata', '')),
   )
+  const skipping = [{ onlyUpdatesUnder: '/registry/events/', notUpdatesOf: lease, ...whole }]
   const cases: Record<string, object[]> = {
-    '/changes': [...filtered, ...(withPairs ? pairs : [])],
+    '/changes': [...filtered, ...skipping, ...(withPairs ? pairs : [])],
     '/change-times': filtered.map((query) => ({ ...query, step: query.from === 'from' ? '3h' : '1m' })),
     '/authors': filtered,
     '/filter-values': inRanges({ by: 'resource' }, { by: 'namespace' }),
@@ -102,6 +104,7 @@ export async function busyRequests(get, { withPairs = true } = {}) {
     ],
     // An archived cluster is summarized only if it is named.
     '/summary': inRanges({ cluster: agedName }),
+    '/corrections/preview': [{ kind: 'automation', value: 'ada@shop.example' }],
     '/search': [{ q: 'app-0' }, { q: 'zzyzx' }],
     '/restore-preview': [{ revision: 'earlyRevision' }, { revision: 'lateRevision' }],
     '/recovery': [

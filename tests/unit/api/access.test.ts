@@ -146,6 +146,9 @@ const inputs: Partial<Record<EndpointName, { query?: Record<string, string>; bod
   reportBackup: {
     body: { verdict: 'bad', file: 'a.db', revision: null, epoch: null, keys: null, problems: [], notes: [] },
   },
+  previewCorrection: { query: { kind: 'automation', value: 'ci' } },
+  addCorrection: { body: { kind: 'automation', value: 'ci' } },
+  removeCorrection: { query: { kind: 'automation', value: 'ci' } },
   setRetention: { body: keepAll },
   previewRetention: { body: keepAll },
 }

@@ -143,6 +143,7 @@ describe('a request for something that does not exist', () => {
     effects: { revision: '5' },
     changeOperation: { id: '5' },
     restorePreview: { revision: '5' },
+    previewCorrection: { kind: 'automation', value: 'ci' },
     explain: { key: 'a' },
     gitops: { revision: '5' },
     release: { namespace: 'shop', name: 'till' },

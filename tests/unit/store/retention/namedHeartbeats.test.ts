@@ -3,7 +3,10 @@
 import { expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { configCluster } from '@/lib/config/schema/clusterSchema'
+import { recommendedRetention } from '@/lib/contract'
 import { heartbeatLines } from '@/lib/format/changeEntries'
+import { runRetention } from '../../../support/history/agedHistory'
+import { liveStatus } from '../../../support/history/liveStatus'
 import { writtenConfigMaps } from '../../../support/history/writtenConfigMaps'
 
 const heartbeats = [{ manager: 'tide', fields: ['data.lastSync'] }]
@@ -79,6 +82,21 @@ it('keeps the write of a person whom an audit log names only afterwards', async 
   await record.list()
   await record.deliverAudit()
   expect(await expire(record)).toEqual([written[1]])
+})
+
+const corrections = { automation: ['ci'], notConfiguration: [] }
+it.each([
+  ['keeps the writes of an author who is marked as automation', { corrections }, [0, 1, 2, 3]],
+  ['removes the writes of an author in the automation setting', { automation: ['ci'] }, [0, 3]],
+])('%s', async (_, settings, kept) => {
+  const { write, list, deliverAudit, writer, cluster } = await writtenConfigMaps({ heartbeats })
+  const written = [0, 1, 2, 3].map((at) => write('tide', 'state', { lastSync: `${at}` }, { user: 'ci' }))
+  await list()
+  await deliverAudit()
+  // The status document names the author in both cases.
+  await writer.writeStatusDocument(cluster, liveStatus(nowMs, { automation: ['ci'], ...settings }))
+  await runRetention(writer, nowMs, recommendedRetention, cluster.name, settings)
+  expect((await list({ order: 'asc' })).map(({ revision }) => revision)).toEqual(kept.map((at) => written[at]))
 })
 
 async function annotate(options = {}) {
