@@ -125,6 +125,8 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   searchClusters: once,
   progress: { ...once, pollMs: 1000 },
   previewRetention: once,
+  corrections: once,
+  previewCorrection: once,
   backtestAlertRule: once,
   checkConnection: once,
 }

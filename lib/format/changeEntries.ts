@@ -2,11 +2,16 @@ import type { Change } from '../contract'
 import { candidatesOf, filterWaitMs } from '../contract/plain'
 import { operationPauseMs, pauseMsOf, splitIntoOperations } from '../core/cluster/operations'
 import { groupBy } from '../core/groupBy'
+import { burstsIn, seriesIn } from './keySeries'
+import { sustained } from './sustained'
 
 /** Turns a list of changes into the entries that are displayed. Every change is in exactly one entry. */
 
 export interface ChangeEntry<T extends Change = Change> {
-  /** A `batch` changes the same fields of many objects once, or is a person's loop. Nothing shows that it is noise. */
+  /**
+   * A `batch` changes the same fields of many objects once, creates or deletes many similar keys at once, or is a
+   * person's loop. Nothing shows that it is noise. A `series` creates or deletes such keys steadily.
+   */
   readonly kind: 'change' | 'operation' | 'batch' | 'rewrites' | 'series' | 'first-read' | 'events'
   /** The newest of `changes`, which gives the entry its place in the list. */
   readonly change: T
@@ -24,8 +29,6 @@ export const foldedWithinMs = minRewrites.other * maxRewritePauseMs
 const minRewrittenObjects = 20
 /** Two quick commands look like one, and two rows say more than their count. */
 const minWrites = { helm: 2, sync: 2, command: 3, drain: 2, renewal: 2, transaction: 2 }
-/** This many plain keys that come or go under one prefix, with no longer pause, are a series. */
-const series = { minKeys: 10, maxPauseMs: 300_000 }
 /** A search that finds one or two objects of the first read shows their names. */
 const minFirstRead = 3
 
@@ -72,17 +75,6 @@ function byKnownAuthor<T extends Change>(writes: T[]): T[][] {
   return authors.size - Number(authors.has('')) > 1 ? [...authors.values()] : [writes]
 }
 
-/** Splits writes, newest first, wherever they paused for too long to be noise. */
-function sustained<T extends Change>(writes: readonly T[], maxPauseMs = maxRewritePauseMs): T[][] {
-  const bursts: T[][] = []
-  for (const [at, write] of writes.entries()) {
-    const pauseMs = Date.parse(writes[at - 1]?.at ?? '') - Date.parse(write.at)
-    if (pauseMs <= maxPauseMs) bursts.at(-1)?.push(write)
-    else bursts.push([write])
-  }
-  return bursts
-}
-
 /** The newest writes wait for their author. Until it arrives, they count for the automation that wrote before them. */
 function byAuthor<T extends Change>(similar: readonly T[]): T[][] {
   const known = similar.findIndex(({ by }) => by !== undefined)
@@ -102,14 +94,14 @@ function rewritesIn<T extends Change>(changes: readonly T[]): T[][] {
     grouping?.operation === undefined && !grouping?.rewrite?.isByPerson && manager !== null
   const bursts = groupsOf(changes, ({ grouping }) => grouping?.rewrite?.id)
     .flatMap(byAuthor)
-    .flatMap((similar) => sustained(similar))
+    .flatMap((similar) => sustained(similar, maxRewritePauseMs))
   return bursts.map((similar) => {
     const byObject = groupsOf(similar, keyOf)
     const writer = similar.every(isAutomation) ? 'automation' : 'other'
     if (writer === 'automation' && byObject.length >= minRewrittenObjects) return similar
     const repeated = new Set(
       byObject
-        .flatMap((own) => sustained(own))
+        .flatMap((own) => sustained(own, maxRewritePauseMs))
         .filter(({ length }) => length >= minRewrites[writer])
         .flat(),
     )
@@ -120,14 +112,12 @@ function rewritesIn<T extends Change>(changes: readonly T[]): T[][] {
 const isNoise = (group: readonly Change[]) =>
   group.length >= 2 * countObjects(group) && !group.some(({ grouping }) => grouping?.rewrite?.isByPerson)
 
-/** Returns the runs of plain keys that were created or deleted under one prefix, such as the jobs of a queue. */
-export const seriesIn = <T extends Change>(changes: readonly T[]): T[][] =>
-  groupsOf(changes, ({ name, op, key }) => (name === null && op !== 'update' ? key?.match(/^.+\//s)?.[0] : undefined))
-    .flatMap((similar) => sustained(similar, series.maxPauseMs))
-    .filter((run) => countObjects(run) >= series.minKeys)
+/** Whether an entry is what a program keeps writing. It is no edit, and a short list puts it last. */
+export const isNoiseEntry = (entry: Pick<ChangeEntry, 'kind'> | undefined): boolean =>
+  entry?.kind === 'rewrites' || entry?.kind === 'series'
 
-/** `changes` must be sorted newest first. A short list, which has no room for a row per key, asks `withSeries`. */
-export function entriesOf<T extends Change>(changes: readonly T[], { withSeries = false } = {}): ChangeEntry<T>[] {
+/** `changes` must be sorted newest first. */
+export function entriesOf<T extends Change>(changes: readonly T[]): ChangeEntry<T>[] {
   const groups = new Map<T, ChangeEntry<T>>()
   const add = (kind: ChangeEntry['kind'], group: readonly T[]) => {
     const entry = group[0] && { kind, change: group[0], changes: group }
@@ -138,8 +128,11 @@ export function entriesOf<T extends Change>(changes: readonly T[], { withSeries 
     if (group.length >= minFirstRead) add('first-read', group)
   // Rewrites come first, because each round of a script that runs kubectl is also a command.
   for (const group of rewritesIn(related)) add(isNoise(group) ? 'rewrites' : 'batch', group)
-  for (const group of operationsIn(related.filter((change) => !groups.has(change)))) add('operation', group)
-  for (const group of seriesIn(withSeries ? changes.filter((change) => !groups.has(change)) : [])) add('series', group)
+  const isLeft = (change: T) => !groups.has(change)
+  // A program can write each of its results in a transaction.
+  for (const group of seriesIn(changes.filter(isLeft))) add('series', group)
+  for (const group of operationsIn(related.filter(isLeft))) add('operation', group)
+  for (const group of burstsIn(changes.filter(isLeft))) add('batch', group)
   for (const group of groupsOf(changes, (change) => (groups.has(change) ? undefined : eventIdOf(change))))
     if (group.length > 1) add('events', group)
   return changes
@@ -161,6 +154,10 @@ export function mayContinue({ kind, changes }: ChangeEntry, oldest: Change | und
   if (changes.some(({ op, name }) => op === 'create' && name?.startsWith('sh.helm.release.'))) return false
   return Date.parse(first.at) - Date.parse(oldest.at) <= pauseMsOf(operation)
 }
+
+/** Whether an entry is many similar keys that came or went, steadily or at once. */
+export const isOfNewKeys = ({ kind, change }: ChangeEntry): boolean =>
+  kind === 'series' || (kind === 'batch' && change.op !== 'update')
 
 /** The lines of a cluster's configuration that name a rewrite as a heartbeat. Null if the setting cannot apply. */
 export function heartbeatLines({

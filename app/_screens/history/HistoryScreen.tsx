@@ -24,6 +24,7 @@ import { useChangeLog } from './log/useChangeLog'
 import { useHistogram } from './log/useHistogram'
 import { useNamedEdits } from './log/useNamedEdits'
 import { WriteShares } from './log/WriteShares'
+import { MarkedNote } from './marks/MarkedNote'
 import './history.css'
 
 /** Loaded when a change is first selected. */
@@ -57,6 +58,7 @@ function History({ cluster, actions }: { cluster: string; actions: FilterActions
       </FilterBar>
       <FoundOperations cluster={cluster} text={params.q} />
       <SearchLimitNote log={log} />
+      <MarkedNote clusters={[clusterInfo]} params={params} onShow={() => actions.setNoise(true)} />
       <AuthorNote cluster={cluster} filters={filters} log={log.query.data} />
       {range.state.zoom !== null && filters.noise && isClusterWide(filters) && (
         <>

@@ -26,7 +26,7 @@ interface RecentChangesPanelProps {
 
 /** Lists recent configuration changes, newest first. Heartbeats and status writes are only counted. */
 export function RecentChangesPanel({ cluster, noise }: RecentChangesPanelProps) {
-  const { items, ends, reading, skipped, query } = useRecentChanges(cluster.name)
+  const { items, ends, reading, skipped, skippedKeys, query } = useRecentChanges(cluster.name)
   // Hold back new changes while the pointer is over the list, so that rows do not move under it.
   const byTime = useMemo(() => items.toSorted((a, b) => Date.parse(b.at) - Date.parse(a.at)), [items])
   const held = useDeferredRows(byTime, rowIdOf, true)
@@ -67,9 +67,10 @@ export function RecentChangesPanel({ cluster, noise }: RecentChangesPanelProps) 
             {noise === null ? 'Routine writes' : plural(noise, 'routine write')}
           </a>{' '}
           hidden in this range
-          {data > 0 && `. At least ${formatCount(data)} writes of data keys and counters are listed only in History`}
+          {data > 0 && `. At least ${formatCount(data)} writes of counters are listed only in History`}
           {query.isError && changes.length > 0 && '. Some changes could not be loaded'}
           {reading.isReading && '. Loading older changes…'}
+          {skippedKeys !== '' && `. Older ${skippedKeys} are listed only in History`}
           {reading.isStopped &&
             `. Updates${skipped.length > 0 ? ` by ${skipped.join(', ')}` : ''} before the newest ${formatCount(reading.loaded)} are listed only in History`}
         </span>

@@ -2,16 +2,16 @@ import { showLine } from '@/app/_client/keyName'
 import { urlStateParams } from '@/app/_client/urlState'
 import type { Change } from '@/lib/contract'
 import { objectHref, screenHref } from '@/lib/contract/plain'
-import { type ChangeEntry, entriesOf } from '@/lib/format/changeEntries'
+import { type ChangeEntry, entriesOf, isNoiseEntry } from '@/lib/format/changeEntries'
 import { helmReleaseOf } from '@/lib/format/helmRelease'
 import { formatChangeId, operationHrefOf } from '../history/changeId'
 import { objectNameParts } from '../history/objectNames'
 import { separateConfiguration } from './recentConfigChanges'
 
-/** Returns every edit and operation. Rewrites and the first read are not edits. `changes` must be sorted newest first. */
+/** Returns every edit and operation. Rewrites, series and the first read are not edits. `changes` must be sorted newest first. */
 export const editsOf = (changes: readonly Change[]): ChangeEntry[] =>
   entriesOf(separateConfiguration(changes).configuration).filter(
-    ({ kind }) => kind !== 'rewrites' && kind !== 'first-read',
+    (entry) => !isNoiseEntry(entry) && entry.kind !== 'first-read',
   )
 
 export function editNameParts(change: Change): ReturnType<typeof objectNameParts> {

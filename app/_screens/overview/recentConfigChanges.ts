@@ -2,7 +2,7 @@ import type { Change } from '@/lib/contract'
 import { derivedResources } from '@/lib/contract/plain'
 import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
 import { shortUser, writerOf } from '@/lib/format/author'
-import { type ChangeEntry, entriesOf } from '@/lib/format/changeEntries'
+import { type ChangeEntry, entriesOf, isNoiseEntry } from '@/lib/format/changeEntries'
 import { helmReleaseOf } from '@/lib/format/helmRelease'
 import type { LoggedChange } from '../history/log/mergePages'
 
@@ -28,15 +28,11 @@ function isDerived({ resource, significance }: Change): boolean {
 
 /** A plain key whose numeric value changes this many times is treated as a counter. */
 const MIN_COUNTER_WRITES = 10
-/** This many new plain keys under one prefix are treated as application data, not configuration. */
-const MIN_DATA_KEYS = 5
 
 export const MAX_ROWS = 8
 
-/** Rewrites are always the newest changes. They are listed last, and displace at most this many other rows. */
+/** Rewrites and series are always the newest changes. They are listed last, and displace at most this many other rows. */
 const MAX_NOISE_ROWS = 3
-
-const branchOf = (change: Change): string => keyOf(change).replace(/[^/]*$/, '')
 
 const keyOf = (change: Change): string => change.key ?? change.keyBase64 ?? ''
 
@@ -54,7 +50,7 @@ export function recentConfigChanges(changes: readonly Change[], count: number): 
     (a, b) =>
       Date.parse(b.change.at) - Date.parse(a.change.at) || Number(b.change.revision) - Number(a.change.revision),
   )
-  const isNoise = ({ group }: RecentChange) => group?.kind === 'rewrites'
+  const isNoise = ({ group }: RecentChange) => isNoiseEntry(group)
   const edits = rows.filter((row) => !isNoise(row))
   const noise = rows
     .slice(0, count)
@@ -65,21 +61,17 @@ export function recentConfigChanges(changes: readonly Change[], count: number): 
 
 /** Whether the edits after `afterMs` fill the panel, so that no older change can get a row. */
 export function fillsPanel(changes: readonly LoggedChange[], afterMs: number): boolean {
-  const edits = recentConfigChanges(changes, changes.length).filter(({ group }) => group?.kind !== 'rewrites')
+  const edits = recentConfigChanges(changes, changes.length).filter(({ group }) => !isNoiseEntry(group))
   return edits.filter(({ change }) => Date.parse(change.at) > afterMs).length >= MAX_ROWS
 }
 
-/** Separates configuration from the data and counters that programs keep in plain keys. */
+/** Separates configuration from the counters that programs keep in plain keys. */
 export function separateConfiguration(changes: readonly Change[]): { configuration: readonly Change[]; data: number } {
   const tally = (names: readonly string[]) =>
     names.reduce((counts, name) => counts.set(name, (counts.get(name) ?? 0) + 1), new Map<string, number>())
   const plain = changes.filter(({ name }) => name === null)
-  const created = tally(plain.filter(({ op }) => op === 'create').map(branchOf))
   const counted = tally(plain.filter(({ marks }) => marks?.includes('number-changed')).map(keyOf))
-  const isData = (change: Change) =>
-    change.name === null &&
-    ((change.op !== 'update' && (created.get(branchOf(change)) ?? 0) >= MIN_DATA_KEYS) ||
-      (counted.get(keyOf(change)) ?? 0) >= MIN_COUNTER_WRITES)
+  const isData = (change: Change) => change.name === null && (counted.get(keyOf(change)) ?? 0) >= MIN_COUNTER_WRITES
   const leased = new Set(changes.filter(({ leaseId }) => leaseId !== null && leaseId !== '0').map(keyOf))
   const isLeased = (change: Change) =>
     change.significance !== 'spec' &&

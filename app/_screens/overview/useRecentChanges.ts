@@ -3,16 +3,16 @@
 import { useMemo } from 'react'
 import { type QueryParams, request } from '@/app/_client/api'
 import { useRange } from '@/app/_client/range'
-import { useApi } from '@/app/_client/useApi'
 import type { Change } from '@/lib/contract'
 import { countObjects, entriesOf, foldedWithinMs } from '@/lib/format/changeEntries'
 import { rowIdOf } from '../history/changeId'
 import type { ChangeLog, LoggedChange } from '../history/log/mergePages'
+import { useBeyondNoise } from '../history/log/useBeyondNoise'
 import { useLog } from '../history/log/useLog'
 import { useReadPastNoise } from '../history/log/useReadPastNoise'
 import { busiestWriters, fillsPanel, withoutDerived, withoutWriters } from './recentConfigChanges'
 
-/** More is fetched than is shown, because groups take one row, and data keys and counters take none. */
+/** More is fetched than is shown, because groups take one row, and counters take none. */
 const sizes = { head: 200, older: 1000, everyMs: 1000, quiet: { head: 40, spanMs: foldedWithinMs } }
 
 /** The other log does not wait for one that could not be loaded. */
@@ -30,7 +30,7 @@ function useChanges(params: QueryParams<'allChanges'>) {
   )
 }
 
-function merged(...logs: (ChangeLog | undefined)[]): LoggedChange[] {
+function merged(...logs: (Pick<ChangeLog, 'items'> | undefined)[]): LoggedChange[] {
   const all = logs.flatMap((log) => log?.items ?? [])
   return [...new Map(all.map((change) => [rowIdOf(change), change])).values()].sort(
     (a, b) => b.epoch - a.epoch || Number(BigInt(b.revision) - BigInt(a.revision)),
@@ -63,7 +63,7 @@ function useLogs(cluster: string) {
   const updates = useChanges(paramsOf('update'))
   const others = useChanges(paramsOf('create', 'delete'))
   const [updated, rest] = [updates, others].map(({ query }) => query.data ?? (query.isError ? failedLog : undefined))
-  return { paramsOf, updates, others, updated, rest }
+  return { updates, others, updated, rest }
 }
 
 /** The changes that `useRecentChanges` has loaded. Before `completeFromMs`, some are missing. */
@@ -82,30 +82,28 @@ export function useLoadedChanges(cluster: string) {
 
 /** Loads the newest configuration changes, and reads on behind folded ones until the panel is full. */
 export function useRecentChanges(cluster: string) {
-  const { paramsOf, updates, others, updated, rest } = useLogs(cluster)
+  const { updates, others, updated, rest } = useLogs(cluster)
   const isFull = useMemo(() => ({ updates: isEnough(updated, rest), others: isEnough(rest, updated) }), [updated, rest])
   const reading = useReadPastNoise(updates, isFull.updates, countRows)
-  useReadPastNoise(others, isFull.others)
+  const readingOthers = useReadPastNoise(others, isFull.others)
   // Beyond the limit, the database skips the noisy writers, however much they have written.
   const skipped = useMemo(
     () => busiestWriters(reading.isStopped ? (updated?.items ?? []) : []),
     [reading.isStopped, updated],
   )
-  const author = withoutWriters(skipped)
-  const beyond = useApi(
-    'allChanges',
-    author.length === 0
-      ? null
-      : { ...paramsOf('update'), author, limit: sizes.head, cursor: updated?.nextCursor ?? undefined },
-    { refresh: { everyMs: 60_000 }, isAuxiliary: true },
-  ).data
-  const items = useMemo(() => merged(beyond, updated, rest), [updated, rest, beyond])
+  const olderUpdates = useBeyondNoise(updates, reading.isStopped, withoutWriters(skipped))
+  const olderOthers = useBeyondNoise(others, readingOthers.isStopped)
+  const items = useMemo(
+    () => merged({ items: olderUpdates.items ?? [] }, { items: olderOthers.items ?? [] }),
+    [olderUpdates.items, olderOthers.items],
+  )
   return {
     items,
     /** The oldest loaded update and the oldest other change, each only if older ones exist. */
     ends: { updates: endOf(updated), others: endOf(rest) },
     reading,
     skipped,
+    skippedKeys: [olderUpdates.text, olderOthers.text].filter(Boolean).join(' and '),
     query: others.query.isSuccess ? updates.query : others.query,
   }
 }

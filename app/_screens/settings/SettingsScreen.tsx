@@ -6,6 +6,7 @@ import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { useStorageError } from '@/app/_screens/useStorageError'
 import { Headline } from '@/app/_ui/Headline'
 import { FailedState, LoadingState } from '@/app/_ui/States'
+import { MarksPanel } from '../history/marks/MarksPanel'
 import { CostPanel } from './CostPanel'
 import { LastRunPanel } from './LastRunPanel'
 import { retentionHeadline } from './prepareRetention'
@@ -39,6 +40,7 @@ export function SettingsScreen({ cluster: name }: { cluster: string }) {
       <UsedSpacePanel retention={status} />
       <CostPanel cluster={name} />
       <RedactionPanel cluster={name} />
+      <MarksPanel cluster={name} />
     </div>
   )
 }

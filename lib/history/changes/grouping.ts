@@ -10,6 +10,7 @@ import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { readObjectChange } from '../../explain/lastBreak'
 import type { ObjectHistory } from '../../explain/objectHistory'
 import { mayJoinOperation, writerOf } from '../../explain/operation'
+import { minRewrites } from '../../format/changeEntries'
 import { isGone, labelsOf } from '../../kubernetes/dependencies/paths'
 import { changedPaths, maxChangedPaths } from '../../kubernetes/describe/changedPaths'
 import type { Difference } from '../../kubernetes/describe/differences'
@@ -31,7 +32,7 @@ const cache = perReader(() => createBoundedCache<string, ChangeGrouping>(16 * 10
 const [settleMs, recheckMs] = [120_000, 2_000]
 /** A history keeps every version that it has read, so each serves only this many changes. */
 const changesPerHistory = 64
-/** A plain key's values are compared only if the list has this many of its changes. */
+/** A plain key's values are compared only if the list has this many of its changes, or if it has enough versions to be folded. */
 const minPlainWrites = 3
 
 const digestOf = (...parts: unknown[]) => hash('sha256', JSON.stringify(parts), 'base64url').slice(0, 16)
@@ -65,7 +66,8 @@ export async function withGrouping<T extends Change>(scope: Scope, cluster: Clus
     if (significance !== 'spec' && significance !== 'metadata' && !(mayBeGrouped && isByPerson(item, people)))
       return item
     const transaction = transactionOf(cluster, item)
-    if (!isKubernetesObject(item) && (item.op !== 'update' || (writes.get(item.key) ?? 0) < minPlainWrites))
+    const isRepeated = (writes.get(item.key) ?? 0) >= minPlainWrites || Number(item.version) >= minRewrites.other
+    if (!isKubernetesObject(item) && (item.op !== 'update' || !isRepeated))
       return transaction ? { ...item, grouping: transaction } : item
     const isSettled = scope.nowMs - Date.parse(item.at) > settleMs || !/helm/i.test(manager ?? 'helm')
     const age = isSettled || !isKubernetesObject(item) ? null : Math.floor(scope.nowMs / recheckMs)

@@ -1,5 +1,6 @@
 import { operationHref, screenHref } from '../../contract/plain'
-import { operationName, sharedBranch } from '../../format/operationName'
+import { prefixOfSeries } from '../../format/keySeries'
+import { operationName } from '../../format/operationName'
 import { mostImportantFirst } from '../../format/operationOrder'
 import { plural } from '../../format/units'
 import { changeIdOf } from '../../history/changes/changeWithId'
@@ -23,8 +24,10 @@ export function editEvent(source: Source, work: Work, byPeople: ReadonlySet<Grou
   const rows = sorted.map(({ row }) => row)
   const [fromMs, toMs] = [changes.at(-1)?.row.atMs ?? 0, changes[0]?.row.atMs ?? 0]
   const covers: Happening['covers'] = ({ changeId }) => rows.some((row) => changeIdOf(row) === changeId)
-  if (work.kind === 'series')
-    return { ...seriesEvent(source, { branch: sharedBranch(changes), changes: rows.length, fromMs, toMs }), covers }
+  if (work.kind === 'series') {
+    const series = { branch: prefixOfSeries(changes), changes: rows.length, fromMs, toMs, isSteady: true }
+    return { ...seriesEvent(source, series), covers }
+  }
   const isOperation = work.kind === 'operation' && changes.length > 1
   const tool = isOperation ? lead.grouping?.operation?.tool : undefined
   // The name of a command says less than its objects.
@@ -62,16 +65,18 @@ export function editEvent(source: Source, work: Work, byPeople: ReadonlySet<Grou
   }
 }
 
-export function seriesEvent({ cluster, scope }: Source, { branch, changes, fromMs, toMs }: LongSeries): Happening {
+export function seriesEvent({ cluster, scope }: Source, series: LongSeries): Happening {
+  const { branch, changes, fromMs, toMs, isSteady } = series
+  const where = branch === '' ? '' : ` under ${branch}`
   return {
-    kind: 'edit',
+    kind: isSteady ? 'rewrites' : 'edit',
     cluster: cluster.name,
     fromMs,
     toMs,
     severity: 'info',
     isOpen: false,
     count: changes,
-    title: `Keys were created or deleted under ${branch}`,
+    title: isSteady ? `A program created or deleted keys${where}` : `Keys were created or deleted${where}`,
     outcome: '',
     href: screenHref(cluster.name, 'history', { ...rangeAround(fromMs, toMs, scope.nowMs), prefix: branch }),
     describe: async () => ({ detail: plural(changes, 'change') }),

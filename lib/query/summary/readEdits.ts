@@ -1,11 +1,13 @@
 import { derivedResources } from '../../contract/plain'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
-import { type KeyBounds, prefixRange } from '../../core/text/keyBytes'
-import { entriesOf, mayContinue } from '../../format/changeEntries'
+import { prefixRange } from '../../core/text/keyBytes'
+import { entriesOf, isOfNewKeys, mayContinue } from '../../format/changeEntries'
+import { burstsIn, minSteadyMs, prefixOfSeries, seriesIn } from '../../format/keySeries'
 import { formatUtc } from '../../format/units'
 import { changeFilter } from '../../history/changes/changeFilter'
 import { type GroupedChange, groupedChanges, newestFirst } from '../../history/changes/groupedChanges'
 import { addCaveat } from '../../history/common/caveats'
+import { changeItem } from '../../history/common/changeItem'
 import { firstReadsOf } from '../../history/common/firstReads'
 import type { ChangeFilter, ChangeRow } from '../../store/store'
 import type { Source } from './happening'
@@ -16,11 +18,15 @@ export interface LongSeries {
   readonly changes: number
   readonly fromMs: number
   readonly toMs: number
+  /** If so, they are a program's output. Otherwise, a person can have loaded them. */
+  readonly isSteady: boolean
 }
 
 const maxEdits = 300
 /** Each further read leaves out the keys that have filled the one before. */
 const maxReads = 4
+/** This many changes of a series are searched for rare ones. */
+const maxExamined = 5_000
 
 /**
  * Returns the newest changes by people. Apart from them are the last write of each plain key that a program keeps
@@ -35,6 +41,8 @@ export async function readEdits(source: Source) {
     from: new Date(span.fromMs).toISOString(),
     to: span.toMs >= scope.nowMs ? 'now' : new Date(span.toMs).toISOString(),
   })
+  // A time before the range is an estimate, which the caveats cover.
+  const isEdit = (row: ChangeRow) => row.atMs >= span.fromMs && !isOfSession(row) && !isFromBefore(cluster, row)
   const rewritten = new Map<string, ChangeRow>()
   const branches: string[] = []
   const kept: GroupedChange[] = []
@@ -42,15 +50,13 @@ export async function readEdits(source: Source) {
   let isCapped = false
   for (let reads = 1; ; reads++) {
     const page = { order: 'desc', limit: maxEdits, after } as const
-    const parts = outside(branches, { ...filter, notUpdatesOf: [...rewritten.values()].map(({ key }) => key) })
-    const lists: ChangeRow[][] = await Promise.all(parts.map((part) => scope.reader.changes(cluster, part, page)))
-    const rows = lists.flat().sort(newestFirst).slice(0, maxEdits)
+    const notUpdatesOf = [...rewritten.values()].map(({ key }) => key)
+    const rest = { ...filter, notUpdatesOf, onlyUpdatesUnder: branches }
+    const rows: ChangeRow[] = await scope.reader.changes(cluster, rest, page)
     after = rows[maxEdits - 1] ?? null
-    // A time before the range is an estimate, which the caveats cover.
-    const edits = rows.filter((row) => row.atMs >= span.fromMs && !isOfSession(row) && !isFromBefore(cluster, row))
-    const items = await groupedChanges(scope, cluster, edits)
+    const items = await groupedChanges(scope, cluster, rows.filter(isEdit))
     const plain = items.filter((one) => !isKubernetesObject(one))
-    const entries = entriesOf(plain, { withSeries: true })
+    const entries = entriesOf(plain)
     // An edit of another field, or at another time, is not among these.
     const folded = new Set(entries.flatMap(({ kind, changes }) => (kind === 'rewrites' ? changes : [])))
     for (const { row } of folded) rewritten.getOrInsert(Buffer.from(row.key).toString('latin1'), row)
@@ -58,9 +64,10 @@ export async function readEdits(source: Source) {
     if (after === null) break
 
     const known = branches.length
-    for (const entry of entries.filter((one) => one.kind === 'series' && mayContinue(one, items.at(-1)))) {
-      const branch = entry.change.key?.replace(/[^/]*$/, '') ?? ''
-      if (branches.every((other) => !other.startsWith(branch) && !branch.startsWith(other))) branches.push(branch)
+    for (const entry of entries.filter((one) => isOfNewKeys(one) && mayContinue(one, items.at(-1)))) {
+      const branch = prefixOfSeries(entry.changes)
+      if (branch !== '' && branches.every((other) => !other.startsWith(branch) && !branch.startsWith(other)))
+        branches.push(branch)
     }
     isCapped = reads === maxReads || (folded.size === 0 && branches.length === known)
     const what = isCapped ? 'Changes by people' : 'Edits of the keys that are rewritten again and again'
@@ -69,47 +76,48 @@ export async function readEdits(source: Source) {
     if (isCapped) break
   }
   const isInSeries = ({ op, key }: GroupedChange) => op !== 'update' && branches.some((one) => key?.startsWith(one))
+  const long = await Promise.all(branches.map((branch) => wholeSeries(source, filter, branch)))
+  const rare = await groupedChanges(scope, cluster, long.flatMap((one) => one.rare).filter(isEdit))
   return {
-    edits: kept.filter((one) => !isInSeries(one)),
+    edits: [...kept.filter((one) => !isInSeries(one)), ...rare],
     rewritten: [...rewritten.values()],
-    series: await Promise.all(branches.map((branch) => wholeSeries(source, filter, branch))),
+    series: long.map(({ series }) => series),
     isCapped,
   }
 }
 
-/** Splits a filter so that it skips the creations and deletions under some prefixes, without reading them. */
-function outside(branches: readonly string[], filter: ChangeFilter): ChangeFilter[] {
-  if (branches.length === 0) return [filter]
-  const ranges = branches.map((one) => prefixRange(one)).sort((a, b) => Buffer.compare(a.from, b.from))
-  const none = new Uint8Array(0)
-  const between = [...ranges, null].map(
-    (next, at): KeyBounds => ({ from: ranges[at - 1]?.to ?? none, to: next?.from ?? none }),
-  )
-  return [
-    ...between.map((keyRange) => ({ ...filter, keyRange })),
-    ...ranges.map((keyRange): ChangeFilter => ({ ...filter, keyRange, ops: ['update'] })),
-  ]
-}
-
-async function wholeSeries(
-  { scope, cluster, span }: Source,
-  filter: ChangeFilter,
-  branch: string,
-): Promise<LongSeries> {
+/** Counts what came and went under a prefix, and finds the writes among it that are unlike the others. */
+async function wholeSeries({ scope, cluster, span }: Source, filter: ChangeFilter, branch: string) {
   const { reader } = scope
   const found = await Promise.all(
     firstReadsOf(cluster).map(async ({ epoch, through }) => {
       const keyRange = prefixRange(branch)
       const own: ChangeFilter = { ...filter, epoch, fromRevision: through + 1n, keyRange, ops: ['create', 'delete'] }
-      const end = (order: 'asc' | 'desc') => reader.changes(cluster, own, { order, limit: 1, after: null })
-      const counting = reader.countChanges(cluster, own, {})
-      const [counts, first, last] = await Promise.all([counting, end('asc'), end('desc')])
-      return { counts, times: [...first, ...last].map(({ atMs }) => atMs) }
+      const [counts, first, newest] = await Promise.all([
+        reader.countChanges(cluster, own, {}),
+        reader.changes(cluster, own, { order: 'asc', limit: 1, after: null }),
+        reader.changes(cluster, own, { order: 'desc', limit: maxExamined, after: null }),
+      ])
+      return { counts, newest, times: [...first, ...newest.slice(0, 1)].map(({ atMs }) => atMs) }
     }),
   )
-  const times = found.flatMap((one) => one.times)
-  const changes = found.flatMap(({ counts }) => counts).reduce((sum, one) => sum + one.changes, 0)
-  return { branch, changes, fromMs: Math.min(span.toMs, ...times), toMs: Math.max(span.fromMs, ...times) }
+  const examined = found.flatMap(({ newest }) => newest).sort(newestFirst)
+  const items = examined.map((row) => ({ ...changeItem(row), row }))
+  const steady = seriesIn(items)
+  const folded = new Set((steady.length > 0 ? steady : burstsIn(items)).flat())
+  const rare = items.filter((one) => !folded.has(one))
+  const total = found.flatMap(({ counts }) => counts).reduce((sum, one) => sum + one.changes, 0)
+  const oldest = total > examined.length ? examined.at(-1) : undefined
+  if (oldest !== undefined) {
+    const text = `Before ${formatUtc(oldest.atMs)}, every key that was created or deleted under ${branch} is counted in one row.`
+    addCaveat(scope, 'limit', text, null, oldest.atMs)
+  }
+  const times = oldest ? found.flatMap((one) => one.times) : [...folded].map(({ row }) => row.atMs)
+  const fromMs = Math.min(span.toMs, ...times)
+  const toMs = Math.max(span.fromMs, ...times)
+  const isSteady = steady.length > 0 || (oldest !== undefined && toMs - fromMs >= minSteadyMs)
+  const series: LongSeries = { branch, changes: total - rare.length, fromMs, toMs, isSteady }
+  return { series, rare: rare.map(({ row }) => row) }
 }
 
 /** The first read finds the last version of each key, which shows neither who changed it nor how. */

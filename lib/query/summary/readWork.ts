@@ -46,7 +46,7 @@ export async function readWork(source: Source, named: ReadonlySet<string>) {
   )
   const changes = [...edits, ...starts].sort((a, b) => newestFirst(a.row, b.row))
   const started = groupBy(rollouts, startOf)
-  const work = entriesOf(changes, { withSeries: true }).map(({ kind, changes }): Work => {
+  const work = entriesOf(changes).map(({ kind, changes }): Work => {
     const own = changes.flatMap((change) => started.get(idOfChange(change)) ?? [])
     for (const change of changes) started.delete(idOfChange(change))
     return { kind, changes, rollouts: own }

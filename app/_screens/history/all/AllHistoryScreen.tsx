@@ -26,6 +26,7 @@ import { useLog } from '../log/useLog'
 import { useNamedEdits } from '../log/useNamedEdits'
 import { useFilledList } from '../log/useReadPastNoise'
 import { useUniformHidden } from '../log/useUniformHidden'
+import { MarkedNote } from '../marks/MarkedNote'
 import '../history.css'
 
 const FIRST_PAGE_SIZE = 100
@@ -65,10 +66,10 @@ export function AllHistoryScreen() {
     { head: FIRST_PAGE_SIZE, older: OLDER_PAGE_SIZE },
     { isSearch: params.q !== undefined },
   )
-  const items = log.query.data?.items
+  const pastNoise = useFilledList(log)
+  const { items } = pastNoise.beyond
   const rows = useMemo(() => (items ?? []).map(rowOf), [items])
   const { fold, toggle } = useFolding(log.query.data?.nextCursor != null, useNamedEdits(null, params))
-  const pastNoise = useFilledList(log)
   const open = (change: LoggedChange) => {
     const newest = clusters.find(({ name }) => name === change.cluster)?.epoch ?? 1
     goTo(screenHref(change.cluster ?? '', 'history', { at: formatChangeId(change, newest) }, shared))
@@ -83,6 +84,7 @@ export function AllHistoryScreen() {
       )}
       <FilterBar cluster={null} actions={actions} hiddenNoise={null} />
       <SearchLimitNote log={log} />
+      <MarkedNote clusters={clusters} params={params} onShow={() => actions.setNoise(true)} />
       <Panel
         className="history-log"
         title="Changes of all clusters"

@@ -19,6 +19,7 @@ import { printKeyName } from '@/lib/core/text/printedKey'
 import { foundLater, hasVersion, routineReasonOf, typeLabelOf } from '@/lib/format/changeLabels'
 import { EffectRows } from '../../explanation/EffectRows'
 import { type ChangeId, formatChangeId, matchesChangeId, parseChangeId } from '../changeId'
+import { MarkButtonOf } from '../marks/MarkFromRow'
 import { objectNameParts, objectTitle } from '../objectNames'
 import { AuthorRows } from './AuthorRows'
 import { ChangeSummary, ChangeTime, Manager, OpMark, unknownManagerReason } from './ChangeParts'
@@ -141,6 +142,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
             Only this key
           </Button>
           <WorkloadLink cluster={cluster} objectKey={change.key} />
+          <MarkButtonOf cluster={cluster} changes={[change]} />
         </>
       }
     >

@@ -59,10 +59,11 @@ export function ChangesPanel(props: ChangesPanelProps) {
   const { histogram, hiddenNoise, stepMs } = props.histogram
   const { query, readOlder, olderFailed } = log
   const search = useSharedSearch()
-  const rows = useLogRows(cluster, log, isClusterWide(actions.filters))
+  const pastNoise = useFilledList(log)
+  const rows = useLogRows(cluster, log, pastNoise.beyond.items, isClusterWide(actions.filters))
   const id = parseChangeId(selected)
   const isSelected = (change: Change) => id !== null && matchesChangeId(change, id, newestEpoch)
-  const selectedChange = named?.changes.find(isSelected) ?? query.data?.items.find(isSelected)
+  const selectedChange = named?.changes.find(isSelected) ?? pastNoise.beyond.items?.find(isSelected)
   const selectedId = selectedChange && rowIdOf(selectedChange)
   const membersHref = (term: string) => screenHref(cluster, 'members', { change: term }, search)
   const { span, nowMs } = useRange()
@@ -71,7 +72,6 @@ export function ChangesPanel(props: ChangesPanelProps) {
   const hasAuthors = query.data?.items.some(({ by }) => by !== undefined) === true
   const hasMore = query.data?.nextCursor != null
   const { fold, toggle } = useFolding(hasMore, named, selectedId)
-  const pastNoise = useFilledList(log)
   const hasPanel = selected !== null
   const offered = useMemo(() => {
     const all = hasAuthors ? columnsWithAuthor : hasKubernetes ? columnsWithoutAuthor : plainKeyColumns
@@ -130,13 +130,17 @@ export function ChangesPanel(props: ChangesPanelProps) {
 }
 
 /** Leader changes would crowd out the matches of a filter, so only the chart shows them then. */
-function useLogRows(cluster: string, { query }: ChangeLogState, withLeaders: boolean): readonly LogRow[] {
+function useLogRows(
+  cluster: string,
+  { query }: ChangeLogState,
+  items: readonly Change[] | undefined,
+  withLeaders: boolean,
+): readonly LogRow[] {
   const { span, params } = useRange()
   // Unlike the charts, the list shows the gaps of every resource.
   const gaps = historyGaps(useCluster(cluster).data, span, () => true)
   const { data } = useLeaderChanges(cluster, params, { isAuxiliary: true })
   const leaders = withLeaders ? data : undefined
-  const items = query.data?.items
   const last = items?.[items.length - 1]
   // Keep `fromMs` at 0 until a row falls out of the range. Otherwise every clock tick would invalidate the memo.
   const isLastOutOfRange = last !== undefined && Date.parse(last.at) < span.fromMs

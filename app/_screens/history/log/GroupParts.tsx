@@ -4,13 +4,14 @@ import { CopyButton } from '@/app/_ui/CopyButton'
 import { Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
 import { groupBy } from '@/lib/core/groupBy'
-import { type ChangeEntry, countObjects, heartbeatLines } from '@/lib/format/changeEntries'
-import { sharedBranch } from '@/lib/format/operationName'
+import { type ChangeEntry, countObjects, heartbeatLines, isOfNewKeys } from '@/lib/format/changeEntries'
+import { prefixOfSeries } from '@/lib/format/keySeries'
 import { isMinor, mostImportantFirst, versionsOfOperation } from '@/lib/format/operationOrder'
 import { shortSummary } from '@/lib/format/shortSummary'
+import { MarkFromRow } from '../marks/MarkFromRow'
 import { objectNameParts } from '../objectNames'
 import { SyncedAt } from './OperationParts'
-import type { useReadPastNoise } from './useReadPastNoise'
+import type { useFilledList } from './useReadPastNoise'
 
 const MAX_NAMED = 3
 const countedAs: Partial<Record<ChangeEntry['kind'], string>> = {
@@ -28,7 +29,8 @@ export function groupNameParts({ kind, change, changes }: ChangeEntry): ReturnTy
   const namespaces = [...new Set(changes.flatMap(({ namespace }) => namespace ?? []))]
   const where = namespaces.length > 1 ? `${formatCount(namespaces.length)} namespaces` : (namespaces[0] ?? null)
   if (kind === 'first-read') return { kind: '', name: 'First read', where }
-  if (kind === 'series') return { kind: null, name: `${sharedBranch(changes)}…`, where }
+  if (isOfNewKeys({ kind, change, changes }))
+    return { kind: null, name: `${showLine(prefixOfSeries(changes))}…`, where }
   if (kind === 'operation') return { kind: '', name: showLine(change.grouping?.operation?.title ?? ''), where }
   const [parts, others] = [objectNameParts(change), countObjects(changes) - 1]
   return others === 0 ? parts : { ...parts, name: `${parts.name} and ${formatCount(others)} more`, where }
@@ -38,6 +40,7 @@ export function groupNameParts({ kind, change, changes }: ChangeEntry): ReturnTy
 export function groupText({ kind, change, changes }: ChangeEntry, isMinimum = false): { head: string; detail: string } {
   const count = `${isMinimum ? 'At least ' : ''}${formatCount(changes.length)} ${countedAs[kind] ?? 'changes'}`
   if (kind === 'first-read') return { head: count, detail: ', as found when recording began' }
+  if (isOfNewKeys({ kind, change, changes })) return newKeysText({ kind, change, changes }, isMinimum)
   if (kind !== 'operation') return { head: count, detail: `, newest: ${change.summary}` }
   if (operationOf(change)?.tool === 'drain') return { head: count, detail: `: ${drainText(changes)}` }
   const writes = mostImportantFirst(
@@ -67,6 +70,14 @@ export function groupText({ kind, change, changes }: ChangeEntry, isMinimum = fa
     head: versions === undefined ? count : isMinimum ? `${count}, ${versions}` : versions,
     detail: `${deleted}: ${named.join(', ')}${more}`,
   }
+}
+
+function newKeysText({ kind, changes }: ChangeEntry, isMinimum: boolean) {
+  const created = changes.filter(({ op }) => op === 'create').length
+  const deleted = changes.length - created
+  const first = created > 0 ? `${plural(created, 'key')} created` : `${plural(deleted, 'key')} deleted`
+  const second = created > 0 && deleted > 0 ? `, ${formatCount(deleted)} deleted` : ''
+  return { head: `${isMinimum ? 'At least ' : ''}${first}${second}`, detail: kind === 'series' ? ' by a program' : '' }
 }
 
 function drainText(changes: readonly Change[]): string {
@@ -104,6 +115,7 @@ export function RewritesNote({ entry: { change, changes } }: { entry: ChangeEntr
         {lines !== null &&
           'To keep later ones only as long as heartbeats, add these lines to the cluster in the configuration file.'}
       </p>
+      <MarkFromRow entry={{ change, changes }} />
       {lines !== null && (
         <div>
           <pre>{lines}</pre>
@@ -114,11 +126,25 @@ export function RewritesNote({ entry: { change, changes } }: { entry: ChangeEntr
   )
 }
 
-export function ReadPastNoise({ state }: { state: ReturnType<typeof useReadPastNoise> }) {
+export function SeriesNote({ entry }: { entry: ChangeEntry }) {
+  return (
+    <div className="rewrites-note">
+      <p>
+        Since <Time value={(entry.changes.at(-1) ?? entry.change).at} as="moment" />, keys with similar names were
+        created or deleted. Other writes under this prefix have their own rows.
+      </p>
+      <MarkFromRow entry={entry} />
+    </div>
+  )
+}
+
+export function ReadPastNoise({ state }: { state: ReturnType<typeof useFilledList> }) {
   if (!state.isStopped) return state.isReading ? <span>Loading older changes…</span> : null
   return (
     <span>
-      Only the newest {formatCount(state.loaded)} changes are listed.{' '}
+      {state.beyond.text === null
+        ? `Only the newest ${formatCount(state.loaded)} changes are listed.`
+        : `Before the newest ${formatCount(state.loaded)} changes, ${state.beyond.text} are not listed${state.beyond.hasMore ? ', and the others only in part' : ''}.`}{' '}
       <button type="button" className="link" onClick={state.readOn}>
         Load older changes
       </button>

@@ -1,19 +1,11 @@
-import { usePathname } from 'next/navigation'
 import { useApi } from '@/app/_client/useApi'
 import { Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
 import { operationHref } from '@/lib/contract/plain'
 import type { ChangeEntry } from '@/lib/format/changeEntries'
 import { operationTitle, syncedParts } from '@/lib/format/operationText'
-import { findScreen } from '../../screenPaths'
 import { operationHrefOf } from '../changeId'
-import type { LoggedChange } from './mergePages'
-
-/** Only a list of several clusters names the cluster of each change. */
-function useClusterOf(change: LoggedChange | undefined): string {
-  const pathname = usePathname()
-  return change?.cluster ?? findScreen(pathname)?.cluster ?? ''
-}
+import { useClusterOf } from './useClusterOf'
 
 /** The first row of an opened operation. */
 export function OperationNote({ entry: { change, changes } }: { entry: ChangeEntry }) {

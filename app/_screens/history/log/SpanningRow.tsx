@@ -4,8 +4,9 @@ import { serverNowMs } from '@/app/_client/serverClock'
 import { LeaderChangeTime } from '@/app/_ui/LeaderChangeTime'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { leaderChangeId } from '@/lib/contract/plain'
+import { isOfNewKeys } from '@/lib/format/changeEntries'
 import { leaderMoveText } from '@/lib/format/leaderMove'
-import { RewritesNote } from './GroupParts'
+import { RewritesNote, SeriesNote } from './GroupParts'
 import { OperationNote } from './OperationParts'
 import type { LogRow } from './prepareRows'
 
@@ -42,5 +43,6 @@ export function SpanningRow({ row, membersHref }: { row: LogRow; membersHref: (t
 export function textRowOf(row: LogRow) {
   if (row.kind === 'heading') return <span className="log-heading">{row.text}</span>
   if (row.kind !== 'note') return null
+  if (isOfNewKeys(row.entry)) return <SeriesNote entry={row.entry} />
   return row.entry.kind === 'operation' ? <OperationNote entry={row.entry} /> : <RewritesNote entry={row.entry} />
 }

@@ -10,6 +10,9 @@ export interface PageRequest {
   readonly limit: number
   readonly cursor?: string | undefined
   readonly values?: 'false'
+  readonly onlyUpdatesUnder?: readonly string[]
+  readonly notUpdatesOf?: readonly string[]
+  readonly author?: readonly string[]
 }
 
 export interface LogSource {

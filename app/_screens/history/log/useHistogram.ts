@@ -4,8 +4,10 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import type { QueryParams } from '@/app/_client/api'
 import { spanMsOf } from '@/app/_client/pageRange'
+import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
+import { prefixesLeftOut } from '@/lib/contract/plain'
 import { type HistoryFilters, isClusterWide, shownSignificances } from '../filters/historyFilters'
 import { histogramStepMs, logTotalsQuery } from './logQueries'
 import type { ChangeLog } from './mergePages'
@@ -42,14 +44,16 @@ export function useHistogram(
   const spanMs = spanMsOf(range)
   const stepMs = histogramStepMs(range)
   const activity = useQuery(logTotalsQuery(cluster, range))
+  // The totals include the writes under marked prefixes.
+  const isWhole = prefixesLeftOut(useCluster(cluster).data?.notConfiguration, params).length === 0
   const totals = useMemo(
     () =>
-      isClusterWide(filters) && countsRange(activity.data, spanMs)
+      isWhole && isClusterWide(filters) && countsRange(activity.data, spanMs)
         ? histogramOfActivity(activity.data, shownSignificances(filters), fromMs, spanMs)
         : null,
-    [activity.data, filters, fromMs, spanMs],
+    [isWhole, activity.data, filters, fromMs, spanMs],
   )
-  const hasTotals = isClusterWide(filters) && (activity.isLoading || (totals?.total ?? 0) > MAX_COUNTED)
+  const hasTotals = isWhole && isClusterWide(filters) && (activity.isLoading || (totals?.total ?? 0) > MAX_COUNTED)
   const needsTimes = log !== undefined && log.nextCursor !== null && !log.isPreview && !hasTotals
   const counted = useApi(
     'changeTimes',

@@ -19,6 +19,8 @@ export interface ChangeLogState {
   /** True if loading the older page failed. Calling `readOlder` again retries. */
   readonly olderFailed: boolean
   readonly olderMatches: OlderMatches
+  readonly queryKey: readonly unknown[]
+  readonly readPage: LogSource['readPage']
 }
 
 /**
@@ -80,5 +82,5 @@ export function useLog(
         if (loadingPage.current === olderPage) loadingPage.current = null
       })
   }, [client, cursor, olderPage])
-  return { query, readOlder, olderFailed: failedPage === olderPage, olderMatches }
+  return { query, readOlder, olderFailed: failedPage === olderPage, olderMatches, queryKey, readPage }
 }

@@ -4,6 +4,7 @@ import { useCallback, useEffect, useMemo, useState } from 'react'
 import type { Change } from '@/lib/contract'
 import { entriesOf } from '@/lib/format/changeEntries'
 import type { LoggedChange } from './mergePages'
+import { useBeyondNoise } from './useBeyondNoise'
 import type { ChangeLogState } from './useLog'
 
 /** A list loads this many changes by itself, and as many again each time that the user asks. */
@@ -60,5 +61,6 @@ export function useFilledList(log: ChangeLogState) {
     setSeenRows(rows)
     readOlder()
   }, [rows, readOlder])
-  return { ...useReadPastNoise(log, rows >= seenRows + ROWS_AHEAD), readMore }
+  const reading = useReadPastNoise(log, rows >= seenRows + ROWS_AHEAD)
+  return { ...reading, readMore, beyond: useBeyondNoise(log, reading.isStopped) }
 }

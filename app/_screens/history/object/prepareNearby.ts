@@ -1,6 +1,6 @@
 import { keyText } from '@/app/_client/keyName'
 import type { Change } from '@/lib/contract'
-import { type ChangeEntry, entriesOf } from '@/lib/format/changeEntries'
+import { type ChangeEntry, entriesOf, isNoiseEntry } from '@/lib/format/changeEntries'
 import { rowIdOf } from '../changeId'
 
 /** A row of History from about the time of the selected version. */
@@ -25,10 +25,7 @@ export function nearbyRows(
   const distanceMs = (change: Change) => Math.abs(Date.parse(change.at) - atMs)
   const isSelf = (change: Change) => rowIdOf(change) === rowIdOf(self)
   // The page already lists the other versions of its own key.
-  const entries = entriesOf(
-    changes.filter((one) => isSelf(one) || keyText(one) !== keyText(self)),
-    { withSeries: true },
-  )
+  const entries = entriesOf(changes.filter((one) => isSelf(one) || keyText(one) !== keyText(self)))
   const rowOf = (entry: ChangeEntry): NearbyRow => {
     const own = entry.changes.find(isSelf)
     const change = own ?? entry.changes.reduce((best, one) => (distanceMs(one) < distanceMs(best) ? one : best))
@@ -36,7 +33,7 @@ export function nearbyRows(
   }
   const all = entries.map(rowOf)
   const own = all.find((row) => row.self) ?? rowOf({ kind: 'change', change: self, changes: [self] })
-  const isNoise = ({ entry }: NearbyRow) => Number(entry.kind === 'rewrites')
+  const isNoise = ({ entry }: NearbyRow) => Number(isNoiseEntry(entry))
   const others = all
     .filter((row) => row !== own)
     .sort((a, b) => isNoise(a) - isNoise(b) || distanceMs(a.change) - distanceMs(b.change))

@@ -180,10 +180,11 @@ it('finds an edit behind the heartbeats of an application, and keeps a key that 
   ])
 })
 
-it('counts a burst of new keys exactly, names its prefix and start, and finds the edits around it', async () => {
+it('counts a series of new keys exactly, names its prefix and start, and counts only the edits around it for people', async () => {
   const put = (second: number, key: string) => ({ atMs: startMs + second * 1_000, key, value: Buffer.from('a') })
   const burst = Array.from({ length: 1_234 }, (_, at) => put(120 + at, `/jobs/queue/${at}`))
-  const scattered = Array.from({ length: 400 }, (_, at) => put(4_000 + at, `/tenant-${at}/plan`))
+  const spelled = (number: number) => `o${String(number).replace(/\d/g, (digit) => 'ghijklmnop'[digit])}`
+  const scattered = Array.from({ length: 400 }, (_, at) => put(4_000 + at, `/tenant-${spelled(at)}/plan`))
   const writes = [put(5, '/app/config/early'), ...burst, put(1_400, '/app/config/a'), ...scattered]
   const day = await replayedCluster({ startMs, writes, rules: [] })
   await day.runUntil(startMs + 2 * hourMs, hourMs)
@@ -193,7 +194,7 @@ it('counts a burst of new keys exactly, names its prefix and start, and finds th
     [expect.stringContaining('under /jobs/queue/'), 2, '1,234 changes'],
     ['Created /app/config/early', 0, expect.any(String)],
   ])
-  expect(totalsText(summary)).toBe('1,236 changes by people')
+  expect(totalsText(summary)).toBe('2 changes by people')
   expect(totalsText(await day.request('summary'))).toBe('at least 300 changes by people')
 })
 

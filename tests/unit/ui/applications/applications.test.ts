@@ -43,7 +43,7 @@ it('draws a missing leader as a problem, and a free lock as normal', () => {
   expect(holderLanes([vacant('leader'), vacant('lock')]).map(({ state }) => state)).toEqual(['no-leader', 'free'])
 })
 
-it('lists frequently changed configuration, and only counts new data keys and counters', () => {
+it('lists frequently changed configuration, gives many new keys one row, and only counts counters', () => {
   const change = (key, op, summary) => ({
     key,
     op,
@@ -60,7 +60,8 @@ it('lists frequently changed configuration, and only counts new data keys and co
     { ...change('/counter', 'update', `${i} → ${i + 1}`), marks: ['number-changed'] },
   ]).flat()
   expect(recentConfigChanges(changes, 8).map(({ change, times }) => [change.key, times])).toEqual([
+    ['/service/pg/0', 60],
     ['/service/pg/config', 60],
   ])
-  expect(separateConfiguration(changes).data).toBe(120)
+  expect(separateConfiguration(changes).data).toBe(60)
 })
