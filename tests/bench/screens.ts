@@ -1,6 +1,7 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { launchBrowser } from '../support/browser/browser'
+import { noisyPaths, startNoisyProduct } from '../support/product/noisyProduct'
 import { startRecordedProduct } from '../support/product/recordedProduct'
 import { until } from '../support/until'
 
@@ -30,6 +31,8 @@ const allScreens: Readonly<Record<string, string>> = {
   releases: '/c/demo/workloads/releases',
   history: '/c/demo/history',
   'all-history': '/history',
+  'noisy-history': noisyPaths.history,
+  'noisy-overview': noisyPaths.overview,
   'recorded-history': '/c/recorded/history',
   requests: '/c/demo/history/requests',
   object: `/c/recorded/history/object?key=${flags}`,
@@ -62,16 +65,20 @@ const screens = Object.fromEntries(
 
 await rm(folder, { recursive: true, force: true })
 await mkdir(folder, { recursive: true })
-const product = await startRecordedProduct()
+const isNoisy = (name: string) => name.startsWith('noisy-')
+const noisy = Object.keys(screens).some(isNoisy) ? await startNoisyProduct() : null
+const product = Object.keys(screens).every(isNoisy) ? null : await startRecordedProduct()
 const browser = await launchBrowser()
 try {
-  await until('the demo', async () => !(await (await fetch(`${product.address}/api/v1/clusters`)).json()).demoStarting)
+  const clusters = async () => (await fetch(`${product?.address}/api/v1/clusters`)).json()
+  if (product !== null) await until('the demo', async () => !(await clusters()).demoStarting)
   for (const theme of themes) {
     const context = await browser.newContext({ colorScheme: theme, timezoneId: 'UTC' })
     const page = await context.newPage()
     for (const [name, path] of Object.entries(screens)) {
       await page.setViewportSize({ width: widths[0] ?? 390, height: 900 })
-      await page.goto(`${product.address}${path}`)
+      await page.goto(`${(isNoisy(name) ? noisy : product)?.address}${path}`)
+      if (isNoisy(name)) await page.getByText(/^4,000 keys created/).waitFor()
       for (const width of widths) {
         await page.setViewportSize({ width, height: 900 })
         await page.waitForTimeout(settleMs)
@@ -86,7 +93,8 @@ try {
   console.log(`${Object.keys(screens).length * widths.length * themes.length} pictures: ${join(folder, 'index.html')}`)
 } finally {
   await browser.close()
-  await product.dispose()
+  await product?.dispose()
+  await noisy?.dispose()
 }
 
 function gallery(): string {
