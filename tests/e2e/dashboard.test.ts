@@ -296,11 +296,11 @@ describe('the history of a value', () => {
 
 it('shows what was written while its screen was closed, without a further write', async () => {
   const { page } = await openPage('/c/default/history?range=1h', 'light')
-  await page.getByText('/app/items/19').first().waitFor()
+  await page.getByText('/app/items/…').first().waitFor()
   const go = (name: string) => page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name }).click()
   await go('Keys')
   await page
-    .getByText(/\d+ keys/)
+    .getByText(/\d+ keys(?! created)/)
     .first()
     .waitFor()
   await etcd.etcdctl('put', '/meanwhile', '1')
