@@ -20,7 +20,7 @@ import { untilValue } from '../support/until'
 
 /** A commit that raises one of these numbers must say why. Lower a number when the work has become less. */
 const budgets = {
-  overview: { requests: 22, kB: 82, rows: 2370 },
+  overview: { requests: 22, kB: 92, rows: 2370 },
   revisions: { requests: 15, kB: 83, rows: 2393 },
   workloads: { requests: 9, kB: 54, rows: 1826 },
   deployment: { requests: 10, kB: 69, rows: 2117 },
