@@ -72,6 +72,7 @@ it('has caveats in every route that reads history', async () => {
     { id: '7' },
     { metric: 'up' },
     { kind: 'refused' },
+    { kind: 'automation', value: 'ci' },
     { namespace: 'shop', name: 'web' },
   ]
   const params = { kind: 'Pod', namespace: 'shop', name: 'web-1' }
