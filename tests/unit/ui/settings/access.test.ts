@@ -21,12 +21,15 @@ describe('grant form', () => {
 
 describe('navigation', () => {
   it.each<[Partial<Grant>, string]>([
-    [{}, 'overview incidents members metrics revisions workloads workloads/releases history keys alerts settings'],
+    [
+      {},
+      'overview incidents members metrics revisions workloads workloads/releases history compare keys alerts settings',
+    ],
     [
       { clusters: ['prod'] },
-      'overview incidents members metrics revisions workloads workloads/releases history keys alerts settings',
+      'overview incidents members metrics revisions workloads workloads/releases history compare keys alerts settings',
     ],
-    [{ namespaces: ['shop'] }, 'overview incidents workloads workloads/releases history keys alerts'],
+    [{ namespaces: ['shop'] }, 'overview incidents workloads workloads/releases history compare keys alerts'],
   ])('shows only the sections that the grant %j permits', (limits, ids) => {
     const grant: Grant = { role: 'viewer', clusters: null, namespaces: null, ...limits }
     expect(
