@@ -15,19 +15,29 @@ export const minSteadyMs = (steady.slots - 1) * steady.slotMs
 /** A revision with this many times the usual number of keys is a transaction of its own, such as `del --prefix`. */
 const unusualSize = 10
 
+/** A length or an alphabet is rare if less than this share of a run has it, and too few keys for a series of their own. */
+const rareShare = 0.1
+
+/** The placeholder of text that a person can have chosen too, such as `oauth2` or `MAINTENANCE_MODE`. */
+const token = '\u0002'
 /** Each kind of generated text has its own placeholder, so that an address does not look like a UUID. */
 const generatedParts: readonly (readonly [RegExp, string])[] = [
   [/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi, '\u0001'],
   // A random token in mixed case, which can contain separators.
-  [/(?<![\w-])(?=(?:[a-z\d_-]*[A-Z]){4})[\w-]{16,}/g, '\u0002'],
+  [/(?<![\w-])(?=(?:[a-z\d_-]*[A-Z]){4})[\w-]{16,}/g, token],
   [/(?<![a-z\d])\d{1,4}(?![a-z\d])/gi, '\u0003'],
   // A long number, a hash, or a suffix without vowels, as Kubernetes generates.
-  [/(?<![a-z\d])(?:(?=[a-z]*\d)[a-z\d]{4,}|[a-f]{6,}|[b-df-hj-np-tv-xz]{5,})(?![a-z\d])/gi, '\u0002'],
+  [/(?<![a-z\d])(?:(?=[a-z]*\d)[a-z\d]{4,}|[a-f]{6,}|[b-df-hj-np-tv-xz]{5,})(?![a-z\d])/gi, token],
 ]
+/** A generator either uses each of these often, or never. The last is capitals without small letters. */
+const alphabets = [/\d/, /[a-z]/, /[A-Z]/, /[g-z]/i, /[aeiou]/i, /[_-]/, /^(?=.*[A-Z])[^a-z]*$/]
 
 interface Shape {
   readonly id: string
   readonly isGenerated: boolean
+  /** The length of the key's tokens together, and the alphabets that they use. */
+  readonly length: number
+  readonly alphabets: readonly RegExp[]
 }
 
 /** An open list is folded again after every commit. */
@@ -38,10 +48,20 @@ function shapeOf(change: Listed): Shape {
   const known = shapes.get(change)
   if (known !== undefined) return known
   const { key = '', cluster, epoch } = change
-  const pattern = generatedParts.reduce((text, [part, placeholder]) => text.replace(part, placeholder), key)
+  let pattern = key
+  let tokens = ''
+  for (const [part, placeholder] of generatedParts) {
+    if (placeholder === token) tokens += pattern.match(part)?.join('') ?? ''
+    pattern = pattern.replace(part, placeholder)
+  }
   const isGenerated = pattern !== key
   const shared = isGenerated ? pattern : key.slice(0, key.lastIndexOf('/') + 1)
-  const shape = { id: `${cluster} ${epoch} ${isGenerated} ${shared}`, isGenerated }
+  const shape = {
+    id: `${cluster} ${epoch} ${isGenerated} ${shared}`,
+    isGenerated,
+    length: tokens.length,
+    alphabets: alphabets.filter((one) => one.test(tokens)),
+  }
   shapes.set(change, shape)
   return shape
 }
@@ -55,13 +75,31 @@ function withoutUnusualRevisions<T extends Change>(writes: readonly T[]): T[] {
   return revisions.filter(({ length }) => length < unusualSize * usual).flat()
 }
 
+/** Leaves out the names that only look generated, because the run's generator does not produce their like. */
+function withoutRareTokens<T extends Listed>(run: readonly T[]): T[] {
+  const all = run.map(shapeOf)
+  const byLength = groupBy(all, ({ length }) => length)
+  const isCommon = (count: number) => count >= Math.min(minKeys.generated, rareShare * run.length)
+  const common = alphabets.filter((one) => isCommon(all.filter((shape) => shape.alphabets.includes(one)).length))
+  // A counter gains a digit, and a random number can lack one.
+  const countNear = (length: number) =>
+    [-1, 0, 1].reduce((sum, step) => sum + (byLength.get(length + step)?.length ?? 0), 0)
+  return run.filter((change) => {
+    const shape = shapeOf(change)
+    return isCommon(countNear(shape.length)) && shape.alphabets.every((one) => common.includes(one))
+  })
+}
+
 /** Creations and deletions are judged apart, so that one deletion among many creations keeps its row. */
 function runsIn<T extends Listed>(changes: readonly T[], select: (writes: T[]) => T[]): T[][] {
   const plain = changes.filter(({ name, op, key }) => name === null && op !== 'update' && typeof key === 'string')
   return [...groupBy(plain, (change) => shapeOf(change).id).values()].flatMap((similar) => {
     const needed = similar[0] && shapeOf(similar[0]).isGenerated ? minKeys.generated : minKeys.named
     if (similar.length < needed) return []
-    const runs = [...groupBy(similar, ({ op }) => op).values()].flatMap((own) => sustained(own, maxPauseMs)).map(select)
+    const runs = [...groupBy(similar, ({ op }) => op).values()]
+      .flatMap((own) => sustained(own, maxPauseMs))
+      .map(withoutRareTokens)
+      .map(select)
     const folded = new Set(runs.filter((run) => new Set(run.map(({ key }) => key)).size >= needed).flat())
     return sustained(
       similar.filter((change) => folded.has(change)),

@@ -25,7 +25,7 @@ export interface LongSeries {
 const maxEdits = 300
 /** Each further read leaves out the keys that have filled the one before. */
 const maxReads = 4
-/** This many changes of a series are searched for rare ones. */
+/** This many creations of a series are searched for rare ones, and as many deletions. */
 const maxExamined = 5_000
 
 /**
@@ -89,16 +89,19 @@ export async function readEdits(source: Source) {
 /** Counts what came and went under a prefix, and finds the writes among it that are unlike the others. */
 async function wholeSeries({ scope, cluster, span }: Source, filter: ChangeFilter, branch: string) {
   const { reader } = scope
+  // Creations and deletions are read apart, so that no number of the one hides a rare one of the other.
+  const parts = firstReadsOf(cluster).flatMap((one) => (['create', 'delete'] as const).map((op) => ({ ...one, op })))
   const found = await Promise.all(
-    firstReadsOf(cluster).map(async ({ epoch, through }) => {
+    parts.map(async ({ epoch, through, op }) => {
       const keyRange = prefixRange(branch)
-      const own: ChangeFilter = { ...filter, epoch, fromRevision: through + 1n, keyRange, ops: ['create', 'delete'] }
+      const own: ChangeFilter = { ...filter, epoch, fromRevision: through + 1n, keyRange, ops: [op] }
       const [counts, first, newest] = await Promise.all([
         reader.countChanges(cluster, own, {}),
         reader.changes(cluster, own, { order: 'asc', limit: 1, after: null }),
         reader.changes(cluster, own, { order: 'desc', limit: maxExamined, after: null }),
       ])
-      return { counts, newest, times: [...first, ...newest.slice(0, 1)].map(({ atMs }) => atMs) }
+      const count = counts.reduce((sum, one) => sum + one.changes, 0)
+      return { count, newest, times: [...first, ...newest.slice(0, 1)].map(({ atMs }) => atMs) }
     }),
   )
   const examined = found.flatMap(({ newest }) => newest).sort(newestFirst)
@@ -106,16 +109,16 @@ async function wholeSeries({ scope, cluster, span }: Source, filter: ChangeFilte
   const steady = seriesIn(items)
   const folded = new Set((steady.length > 0 ? steady : burstsIn(items)).flat())
   const rare = items.filter((one) => !folded.has(one))
-  const total = found.flatMap(({ counts }) => counts).reduce((sum, one) => sum + one.changes, 0)
-  const oldest = total > examined.length ? examined.at(-1) : undefined
-  if (oldest !== undefined) {
-    const text = `Before ${formatUtc(oldest.atMs)}, every key that was created or deleted under ${branch} is counted in one row.`
-    addCaveat(scope, 'limit', text, null, oldest.atMs)
+  const total = found.reduce((sum, { count }) => sum + count, 0)
+  const cuts = found.flatMap(({ count, newest }) => (count > newest.length ? newest.slice(-1) : []))
+  for (const { atMs, op } of cuts) {
+    const text = `Before ${formatUtc(atMs)}, every key that was ${op === 'create' ? 'created' : 'deleted'} under ${branch} is counted in one row.`
+    addCaveat(scope, 'limit', text, null, atMs)
   }
-  const times = oldest ? found.flatMap((one) => one.times) : [...folded].map(({ row }) => row.atMs)
+  const times = cuts.length > 0 ? found.flatMap((one) => one.times) : [...folded].map(({ row }) => row.atMs)
   const fromMs = Math.min(span.toMs, ...times)
   const toMs = Math.max(span.fromMs, ...times)
-  const isSteady = steady.length > 0 || (oldest !== undefined && toMs - fromMs >= minSteadyMs)
+  const isSteady = steady.length > 0 || (cuts.length > 0 && toMs - fromMs >= minSteadyMs)
   const series: LongSeries = { branch, changes: total - rare.length, fromMs, toMs, isSteady }
   return { series, rare: rare.map(({ row }) => row) }
 }

@@ -9,6 +9,7 @@ import { hourMs } from '@/lib/core/time/lengths'
 import { createRandom } from '@/lib/demo/random'
 import { entriesOf } from '@/lib/format/changeEntries'
 import { totalsText } from '@/lib/format/summary'
+import { readEdits } from '@/lib/query/summary/readEdits'
 import { eachChangeRule } from '../../support/history/feedHistory'
 import { replayedCluster } from '../../support/history/replayedCluster'
 import { runCli } from '../../support/product/runCli'
@@ -46,12 +47,36 @@ describe(`a series of new keys (seed ${seed})`, () => {
     const series = each(500, (at) => [at, keyOf(at)])
     const rare = [
       [100, '/jobs/settings'],
+      [110, '/jobs/MAINTENANCE_MODE'],
+      [120, '/jobs/oauth2'],
+      [130, '/jobs/https'],
       [200, '/jobs/limits-v2.json'],
       [300, series[3][1], 'update'],
       [400, series[4][1], 'delete'],
     ]
     const rows = rowsOf([...series, ...rare].sort((a, b) => a[0] - b[0]))
     expect(rows).toEqual([['series', 500], ...rare.map(([, key]) => ['change', key]).reverse()])
+  })
+
+  it.each([
+    ['oauth2client', () => textOf('0123456789abcdef', 12)],
+    ['facade', () => textOf('0123456789abcdef', 12)],
+    ['auth2', () => textOf('bcdfghjklmnpqrstvwxz2456789', 5)],
+    ['MAINTENANCE_MODE', () => `ABCD${textOf('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz-_', 12)}`],
+  ])('leaves out %s, which differs only in its length or its alphabet', (name, idOf) => {
+    const writes = [[0, `/jobs/${name}`], ...each(20, (at) => [10 * at, `/jobs/${idOf()}`])]
+    expect(rowsOf(writes)).toEqual([
+      ['series', 20],
+      ['change', `/jobs/${name}`],
+    ])
+  })
+
+  it.each([
+    ['a counter that gains a digit', (at) => 99_995 + at],
+    ['hashes of which one has no letter', (at) => (at === 7 ? '123456789012' : textOf('0123456789abcdef', 12))],
+    ['the IDs of two programs', (at) => textOf('0123456789abcdef', at % 20 === 0 ? 40 : 12)],
+  ])('keeps all of %s', (_, idOf) => {
+    expect(rowsOf(each(500, (at) => [at, `/jobs/${idOf(at)}`]))).toEqual([['series', 500]])
   })
 
   it('has the steady deletions too, but not a deletion of the whole prefix', () => {
@@ -132,6 +157,27 @@ it('finds seven edits among 4,000 new keys in History, the overview and the summ
 
   const viewer = limitedReader(store.reader, { role: 'viewer', clusters: null, namespaces: ['shop'] })
   expect(JSON.stringify(await store.request('summary', {}, viewer))).not.toMatch(/jobs|4,000/)
+})
+
+it('finds rare writes in a series that is too long for the summary to read, or says what it has not read', async () => {
+  const hashes = each(5_500, (at) => put(10 + at, `/jobs/${textOf('0123456789abcdef', 12)}`))
+  const rare = [
+    put(20.5, '/jobs/https'),
+    put(30.5, hashes[0].key, null),
+    put(40.5, hashes[1].key, 'retried'),
+    put(1_000.5, '/jobs/MAINTENANCE_MODE'),
+    put(5_400.5, '/jobs/oauth2'),
+  ]
+  const writes = [...hashes, ...rare].sort((a, b) => a.atMs - b.atMs)
+  const store = await replayedCluster({ startMs, writes, rules: [] })
+  await store.runUntil(startMs + 2 * hourMs, hourMs)
+  const caveats = []
+  const scope = { reader: store.reader, nowMs: store.nowMs(), caveats }
+  const [cluster] = await store.reader.clusters()
+  const found = await readEdits({ scope, cluster, span: { fromMs: startMs, toMs: store.nowMs() } })
+  expect(keysOf(found.edits).sort()).toEqual(keysOf(rare.slice(1)).sort())
+  expect(found.series).toMatchObject([{ changes: 5_501, isSteady: true }])
+  expect(caveats).toMatchObject([{ text: expect.stringContaining('every key that was created under /jobs/') }])
 })
 
 it('leaves a marked prefix out of edits and the summary, unless it is asked for', async () => {
