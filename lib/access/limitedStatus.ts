@@ -28,7 +28,7 @@ export function withinNamespaces(row: ClusterRow, namespaces: readonly string[] 
     ...document,
     unreadable,
     // Marked prefixes are outside all namespaces.
-    corrections: undefined,
+    ...(isJsonObject(document.corrections) && { corrections: { ...document.corrections, notConfiguration: [] } }),
     outdatedResources: outdated.filter(isVisible),
     // The progress counts the keys of all namespaces.
     ...(backfill && { backfill: { ...backfill, keys: null } }),

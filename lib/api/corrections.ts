@@ -1,10 +1,10 @@
 import { stringify } from 'yaml'
 import { appliesTo } from '../alerts/engine/ruleCache'
-import { selectionParams } from '../alerts/evaluation/changeSelection'
+import { mayMatchUnder, selectionParams } from '../alerts/evaluation/changeSelection'
 import { ruleDependencies } from '../alerts/evaluation/dependencies'
 import type { EffectiveRule } from '../alerts/rules/effectiveRules'
 import { expressionOf } from '../alerts/rules/expressionOf'
-import type { Correction, Corrections, InputOf, ResponseOf } from '../contract'
+import type { ChangeSelector, Correction, Corrections, InputOf, ResponseOf } from '../contract'
 import { maxCorrections, prefixesLeftOut, prefixProblem } from '../contract/history/correctedPrefixes'
 import { badRequest } from '../core/errors'
 import { kubernetesPrefixesOf } from '../history/common/kubernetesPrefixes'
@@ -40,9 +40,20 @@ export async function previewCorrection(
   const current = correctionsOf(scope, cluster)
   const isMarked = current[kind].includes(value)
   if (!isMarked) checkNew(scope, cluster, { kind, value })
+  const resources = await scope.reader.resourcesOf(cluster)
+  const isAffected = ({ rule }: EffectiveRule) => {
+    const { changes, states } = ruleDependencies([expressionOf(rule.measure)])
+    return kind === 'automation'
+      ? changes.some(({ where }) => hasWorkOfPeople(where)) ||
+          states.some(({ state }) => state === 'hand-edits-in-effect')
+      : changes.some(
+          ({ where }) => mayMatchUnder(where, value, resources) && losesKeys(where, value, current.notConfiguration),
+        )
+  }
   const rules = (await loadEffectiveRules(scope))
-    .filter((one) => appliesTo(one, cluster.name) && isAffected(one, { kind, value }))
-    .map(({ id, rule }) => ({ id, name: rule.name }))
+    // A disabled rule is affected once somebody enables it.
+    .filter((one) => appliesTo({ ...one, rule: { ...one.rule, enabled: true } }, cluster.name) && isAffected(one))
+    .map(({ id, rule }) => ({ id, name: rule.name, isEnabled: rule.enabled }))
   const after = withCorrection(current, { kind, value }, !isMarked)
   const lists = Object.fromEntries(Object.entries(after).filter(([, { length }]) => length > 0))
   const file = scope.connector?.connectionOf(cluster.name).file ?? null
@@ -50,14 +61,18 @@ export async function previewCorrection(
   return { isMarked, rules, manual }
 }
 
-function isAffected({ rule }: EffectiveRule, { kind, value }: Correction): boolean {
-  const { changes, states } = ruleDependencies([expressionOf(rule.measure)])
-  const selections = changes.map(({ where }) => selectionParams(where))
-  if (kind === 'notConfiguration') return selections.some(({ params }) => prefixesLeftOut([value], params).length > 0)
-  // A rule about edits also gets the routine work of people, unless it gets all routine work.
-  const hasWorkOfPeople = ({ params, filter }: (typeof selections)[number]) =>
-    params.people === 'true' || (params.significance?.includes('status') === false && filter?.routine !== 'all')
-  return selections.some(hasWorkOfPeople) || states.some(({ state }) => state === 'hand-edits-in-effect')
+/** A rule about edits also gets the routine work of people, unless it gets all routine work. */
+function hasWorkOfPeople(where: ChangeSelector): boolean {
+  const { params, filter } = selectionParams(where)
+  return params.people === 'true' || (params.significance?.includes('status') === false && filter?.routine !== 'all')
+}
+
+/** Whether the rule leaves out keys with this mark that it selects with only the other marks. */
+function losesKeys(where: ChangeSelector, prefix: string, marked: readonly string[]): boolean {
+  const { params } = selectionParams(where)
+  const isCovered = (marks: readonly string[]) => prefixesLeftOut(marks, params).some((one) => prefix.startsWith(one))
+  const others = marked.filter((one) => one !== prefix)
+  return isCovered([prefix]) && !isCovered(others)
 }
 
 function checkNew(scope: WriteScope, cluster: ClusterRow, { kind, value }: Correction): void {

@@ -3,6 +3,7 @@ import { typeAsEdit } from '../../contract/history/routine'
 import { isApplicationResource } from '../../core/cluster/resourceLabel'
 import { foldCase } from '../../core/text/foldCase'
 import type { Subscription } from '../../history/changes/feed/readFeed'
+import { plainResourceOfText } from '../../kubernetes/decode/parseKey'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeKind, ClusterRef, StoreReader } from '../../store'
 import { changedPath } from './changeInspection'
@@ -58,4 +59,16 @@ export function mayMatch(where: ChangeSelector, change: ChangeKind): boolean {
   return where.resources.some(
     (text) => text.startsWith('-') || resolveTypedResource(text, [resource]).includes(resource),
   )
+}
+
+/** Returns false if the selector's namespaces or resources rule out every key under a prefix outside Kubernetes. */
+export function mayMatchUnder(where: ChangeSelector, prefix: string, recorded: readonly string[]): boolean {
+  const { namespaces = [], resources = [] } = where
+  const own = plainResourceOfText(prefix)
+  // An application's keys can be anywhere.
+  const isPossible = (resource: string) =>
+    isApplicationResource(resource) || resource.startsWith(prefix) || resource === own
+  const possible = [...recorded, ...(own === null ? [] : [own])].filter(isPossible)
+  const included = resources.filter((one) => !one.startsWith('-')).flatMap((one) => resolveTypedResource(one, possible))
+  return namespaces.length === 0 && (included.length === 0 || included.some(isPossible))
 }

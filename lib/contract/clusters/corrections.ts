@@ -23,8 +23,8 @@ export const correctionsResponse = corrections.extend({
 export const correctionPreview = z.object({
   isMarked: z.boolean(),
   rules: z
-    .array(z.object({ id: z.string(), name: z.string() }))
-    .describe('The enabled alert rules whose results the mark can change.'),
+    .array(z.object({ id: z.string(), name: z.string(), isEnabled: z.boolean() }))
+    .describe('The alert rules whose results the mark can change.'),
   manual: z
     .object({ file: z.string().nullable(), lines: z.string() })
     .nullable()

@@ -72,7 +72,7 @@ export const clusterSnapshot = z.object({
   /** Set if the members' metrics ports or a Prometheus server are configured, whether or not they respond. */
   readsMemberMetrics: z.boolean().optional(),
   commandContext: z.string().nullish(),
-  /** It includes the authors that are marked. Retention reads the setting, and never this. */
+  /** The setting, followed by the authors that are marked. Retention reads the setting, and never this. */
   automation: z.array(z.string()).optional(),
   corrections: corrections.optional(),
   links: clusterLinks,

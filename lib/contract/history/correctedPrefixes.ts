@@ -10,12 +10,15 @@ interface Selection {
   readonly prefix?: string | undefined
 }
 
-/** Returns the marked prefixes that a list or a rule leaves out. It must ask for edits, and must not name those keys. */
+/**
+ * Returns the marked prefixes that a list or a rule leaves out. It must ask for edits, and must not name those keys.
+ * Each mark is judged by itself, so that adding one never selects more.
+ */
 export function prefixesLeftOut(marked: readonly string[] = [], selection: Selection): string[] {
   const { significance = [], people, key, keyBase64, prefix = '' } = selection
   const isOfEdits = people === 'true' || (significance.length > 0 && !significance.includes('status'))
   if (!isOfEdits || (key ?? keyBase64) !== undefined) return []
-  return marked.some((one) => prefix.startsWith(one)) ? [] : marked.filter((one) => one.startsWith(prefix))
+  return marked.filter((one) => one !== prefix && one.startsWith(prefix))
 }
 
 /** Says why a prefix cannot be marked. A mark must never hide a Kubernetes object, such as a RoleBinding. */

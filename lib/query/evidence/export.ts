@@ -15,6 +15,7 @@ import { type FilePart, valueHasCredentials } from '../restore/openedCredentials
 import { restoreFile } from '../restore/restoreFile'
 import { txnFile, txnScript } from '../restore/txnFile'
 import { unsealedIfAsked } from '../restore/unsealing'
+import { withoutMarks } from '../restore/withoutMarks'
 import { uncertainKeys } from '../values/uncertainKeys'
 
 /**
@@ -22,7 +23,7 @@ import { uncertainKeys } from '../values/uncertainKeys'
  * the first chunk, with NOT_COVERED, NOT_FOUND or BAD_REQUEST. Later writes are not included.
  */
 export async function exportKeys(given: Scope, typed: InputOf<'export'>): Promise<Export> {
-  const cluster = await clusterOf(given, typed.cluster)
+  const cluster = withoutMarks(await clusterOf(given, typed.cluster), given.nowMs)
   const stored = await withStoredKey(given, cluster, typed)
   // The list of keys corrects the leading slash of a prefix, so the file would otherwise be empty.
   const input = { ...stored, prefix: await resolvePrefix(given, cluster, stored.prefix) }

@@ -48,6 +48,7 @@ export async function limitationsOf(
   )
   const coversExport = (period: TimeSpan) =>
     period.fromMs <= Math.max(fromMs, firstMs ?? 0) && period.toMs >= Math.min(toMs, lastMs ?? scope.nowMs)
+  const marked = snapshot?.document.corrections?.automation ?? []
   const warnings = [
     // The gaps have their own rows.
     ...caveats.filter(({ kind, from }) => kind !== 'gap' || from === null).map((one) => caveatLine(one, timeOf)),
@@ -66,6 +67,9 @@ export async function limitationsOf(
       .map(({ epoch, startedMs, reason }) => `Epoch ${epoch} started at ${timeOf(startedMs)}: ${reason}.`),
     filter.significances?.includes('status') === false && filter.routine !== 'all'
       ? "The filter leaves out status updates and routine work. On Kubernetes, that can include a person's deletion of a Pod."
+      : null,
+    marked.length > 0 && (filter.by?.people || typeof filter.routine === 'object')
+      ? `An admin has marked these authors as automation: ${marked.join(', ')}. The filter leaves out their ${filter.by?.people ? 'changes' : 'routine work'}, also from before the mark.`
       : null,
     authChanges?.length
       ? "etcd's own users or roles changed in this period. Those changes are not included. History > etcd users lists them."

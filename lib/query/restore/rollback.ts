@@ -55,6 +55,7 @@ import {
 } from './undoAdvice'
 import { undoUpdates } from './undoUpdate'
 import { sealedAdvice, unsealedIfAsked } from './unsealing'
+import { withoutMarks } from './withoutMarks'
 
 /** Prepares a rollback. The preview, the warnings and the commands are all derived from the documents of its file. */
 
@@ -65,7 +66,7 @@ const maxNotes = 20
 type Input = InputOf<'rollback'>
 
 export async function rollback(given: Scope, typed: Input): Promise<RollbackResponse> {
-  const cluster = await clusterOf(given, typed.cluster)
+  const cluster = withoutMarks(await clusterOf(given, typed.cluster), given.nowMs)
   const input = await withStoredKey(given, cluster, typed)
   const scope = await unsealedIfAsked(given, cluster, 'Rollback', input)
   const key = keyIfGiven(input)

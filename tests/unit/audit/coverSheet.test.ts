@@ -91,6 +91,24 @@ it('states the period, the filter, what it left out and what was recorded', asyn
   expect(facts).toMatchObject({ Scope: 'all keys', Retention: expect.stringContaining('no change') })
 })
 
+it.each([null, ['shop']])('names the authors that an admin has marked, for the namespaces %j', async (namespaces) => {
+  const corrections = { automation: [carol], notConfiguration: ['/results/'] }
+  const { range, viewer } = await servedTeam({ settings: { automation: ['ci@example.com', carol], corrections } })
+  viewer.namespaces = namespaces
+  const mark = `An admin has marked these authors as automation: ${carol}.`
+  for (const filter of [{ people: 'true' }, { significance: 'spec' }]) {
+    const { file, facts } = await coverSheet({ ...range, ...filter })
+    expect(file).toContain(mark)
+    expect(facts['Warnings in the file']).toContain(mark)
+    expect(file.includes('flags-a')).toBe(filter.people === undefined)
+  }
+  // This file lacks nothing, but the sheet does not count her among the people.
+  const { file, facts, page } = await coverSheet(range)
+  expect(file).not.toContain(mark)
+  expect(facts['Marked as automation']).toContain(carol)
+  expect(page).not.toContain('/results/')
+})
+
 it('passes the verification of an intact history, and fails it after an edit', async () => {
   const { range, reader, cluster, databaseUrl } = await servedTeam()
   const intact = await coverSheet(range)

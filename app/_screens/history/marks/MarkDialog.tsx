@@ -29,9 +29,10 @@ export interface MarkDialogProps {
 const meanings = { automation: 'automation', notConfiguration: 'not configuration' }
 
 const effects = {
-  automation: 'Its changes are left out of People, the changes by people in the summary, and Drift.',
+  automation:
+    'Its changes are left out of People, the changes by people in the summary, and Drift. An export of People or of edits follows the list, and names the mark. Rollbacks do not change.',
   notConfiguration:
-    'Its writes are left out of History, the overview and the summary. Show noise, a search and exports still have them.',
+    'Its writes are left out of History, the overview and the summary. Show noise, a search and exports still have them. Rollbacks do not change.',
 }
 
 /** Says what a mark changes, and sets or removes it. For a cluster from a file, it shows the lines instead. */
@@ -108,8 +109,11 @@ function Consequences({ cluster, preview }: { cluster: string; preview: Response
         <div>
           <p>{isMarked ? 'These alert rules can report more:' : 'These alert rules can report less:'}</p>
           <ul>
-            {rules.map(({ id, name }) => (
-              <li key={id}>{ruleTitle(name)}</li>
+            {rules.map(({ id, name, isEnabled }) => (
+              <li key={id}>
+                {ruleTitle(name)}
+                {!isEnabled && ' (disabled)'}
+              </li>
             ))}
           </ul>
         </div>

@@ -52,7 +52,7 @@ ${authorTable(
   { hasConfidence: true, limit: Number.POSITIVE_INFINITY },
 )}
 ${authorTable('Uncertain authors', 'The audit log does not show which request made these changes. They count for none of the candidates.', tally.authors('uncertain'))}
-${authorTable('Automation', 'Service accounts, Nodes, the control plane and the users in the automation setting.', tally.authors('automation'), { hasConfidence: true })}
+${authorTable('Automation', 'Service accounts, Nodes, the control plane, and the users that are marked or in the automation setting.', tally.authors('automation'), { hasConfidence: true })}
 ${authorTable('Unknown authors', 'A person can have made these changes. A client chooses its own field manager, and an operation counts for that of its first change.', tally.authors('unknown'))}
 ${excludedTable(totals)}`
 }

@@ -18,6 +18,8 @@ interface CoverSheet {
   /** Null if the caller is limited to namespaces. */
   readonly verification: VerifyResponse | null
   readonly tally: AuthorTally
+  /** The authors that an admin has marked as automation. */
+  readonly marked: readonly string[]
   readonly externalUrl: string | undefined
 }
 
@@ -38,7 +40,7 @@ ${operationsSection(tally, header.cluster, sheet.externalUrl)}`,
   )
 }
 
-function exportSection({ header, totals, file, verification }: CoverSheet): Html {
+function exportSection({ header, totals, file, verification, marked }: CoverSheet): Html {
   const filters = [
     ...filterLines(header),
     ...(verification === null ? ['Only the namespaces that the exporting account may see'] : []),
@@ -48,6 +50,7 @@ function exportSection({ header, totals, file, verification }: CoverSheet): Html
 ${facts([
   ['Period', `${header.from === null ? 'The start of the history' : time(header.from)} to ${time(header.to)}`],
   ['Filter', filters.length > 0 ? lines(filters) : 'None'],
+  marked.length > 0 ? ['Marked as automation', `${marked.join(', ')}. They do not count as people.`] : null,
   ['File', html`<code>${file.name}</code>, ${exactBytes(file.bytes)}`],
   ['Contents', `${plural(totals.changes, 'change')}${estimated}`],
   ['SHA-256', html`<code>${file.sha256}</code>`],

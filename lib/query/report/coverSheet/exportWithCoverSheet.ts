@@ -21,7 +21,9 @@ import { readRecording } from './readRecording'
 export async function exportWithCoverSheet(scope: Scope, input: InputOf<'coverSheet'>): Promise<Export<Uint8Array>> {
   const { cluster, period, header, open } = await prepareExport(scope, input)
   const recording = await readRecording(scope, cluster, period)
-  const tally = new AuthorTally(snapshotOf(cluster, scope.nowMs)?.document ?? {})
+  const settings = snapshotOf(cluster, scope.nowMs)?.document
+  const marked = settings?.corrections?.automation ?? []
+  const tally = new AuthorTally(settings ?? {})
   const operations = new OperationStream((operation) => tally.add(operation))
   const ended = Promise.withResolvers<Totals>()
   const exported = open({
@@ -46,7 +48,16 @@ export async function exportWithCoverSheet(scope: Scope, input: InputOf<'coverSh
     const head = header.chainHead ?? undefined
     const verification = await ifAllowed(verify(scope, { cluster: cluster.name, head, to: 'now' }))
     const file = { name: exported.fileName, bytes, sha256: hash.digest('hex') }
-    yield coverSheetPage({ header, totals, file, recording, verification, tally, externalUrl: scope.externalUrl })
+    yield coverSheetPage({
+      header,
+      totals,
+      file,
+      recording,
+      verification,
+      tally,
+      marked,
+      externalUrl: scope.externalUrl,
+    })
   }
 
   const stem = exported.fileName.replace(/\.\w+$/, '')
