@@ -2,6 +2,7 @@
 import { changedLines } from '../core/text/changedLines'
 import { type JsonObject, kindOf } from '../kubernetes/decode/decodeObject'
 import { plainText } from '../kubernetes/decode/plainText'
+import { parseContainer } from '../kubernetes/decode/recogniseValue'
 import { type Difference, type DocumentChange, differences } from '../kubernetes/describe/differences'
 import { changeOfObject } from '../kubernetes/describe/objectChange'
 import { createSummary, joinPhrases, updateSummary } from '../kubernetes/describe/objectSummary'
@@ -12,6 +13,7 @@ import { forMessage, hidden } from '../kubernetes/redact/forMessage'
 import { documentChangeOf, maxDifferences, parseJson } from './plainSummary'
 
 const maxFileLength = 65_536
+const maxNamedJsonEdits = 3
 
 /** `before` is null for a new object. Returns null if no field differs. */
 export function objectMessageSummary(before: JsonObject | null, after: JsonObject): string | null {
@@ -59,6 +61,13 @@ const harmlessArrow = (name: string, before: string | null, after: string | null
 const isFile = (text: unknown): text is string =>
   typeof text === 'string' && text.length <= maxFileLength && text.includes('\n')
 
+/** In YAML, a password such as `{a: b}` can pass for a field. JSON's quotes rule that out. */
+const isOneLineJson = (text: unknown) =>
+  typeof text === 'string' &&
+  text.length <= maxFileLength &&
+  /^[{[].*[\]}]\s*$/.test(text) &&
+  parseContainer(text) !== undefined
+
 const withoutTokens = (path: string) =>
   path
     .split('.')
@@ -85,15 +94,15 @@ function settingsSummary(
 ): string | null {
   if (isRiskyName(name)) return null
   if (document !== null) {
-    const isOneLineJson = [before, after].every((text) => /^[{[].*[\]}]\s*$/.test(String(text)))
+    const mayNameNewFields = document.found.length <= maxNamedJsonEdits && [before, after].every(isOneLineJson)
     const phraseOf = (one: Difference) => {
       const shown = withoutValues(one, document.versions, null)
-      return isOneLineJson ? jsonPhrase(shown) : settingPhrase(one, shown)
+      return mayNameNewFields ? jsonPhrase(shown) : settingPhrase(one, shown)
     }
     return joinPhrases(documentPhrases(document, phraseOf), document.isPartial)
   }
   if (!isFile(before) || !isFile(after)) return null
-  const { removed, added } = changedLines(before, after)
+  const { removed, added, omitsMoved } = changedLines(before, after)
   const oldValues = new Map(removed.map(({ path, value }) => [path, value]))
   const phrases = added.flatMap(({ path, value }) => {
     const old = oldValues.get(path)
@@ -103,6 +112,6 @@ function settingsSummary(
     return `${withoutTokens(path)} ${(isClear && harmlessArrow(path, old, value)) || 'changed'}`
   })
   if (phrases.length === 0) return null
-  const hasOthers = Math.max(removed.length, added.length) > phrases.length
+  const hasOthers = omitsMoved || Math.max(removed.length, added.length) > phrases.length
   return joinPhrases(hasOthers ? [...phrases, 'other lines changed'] : phrases)
 }

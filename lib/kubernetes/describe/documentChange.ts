@@ -1,5 +1,6 @@
 /** Compares a JSON or YAML document that is stored as text, such as a ConfigMap entry, by its structure. */
 import { isEqualJson } from '../../core/json/isEqualJson'
+import { changedLines } from '../../core/text/changedLines'
 import { commentsOf, createDocumentReader, type DocumentReader } from '../decode/exactDocument'
 import { type Difference, type DocumentChange, differences } from './differences'
 
@@ -24,12 +25,23 @@ export function documentChange(before: string, after: string, read: DocumentRead
 export function createDocumentComparer(): (before: string, after: string) => DocumentChange | null {
   let read: DocumentReader | undefined
   return (before, after) => {
-    if (isEditedInPlace(before, after)) return null
+    if (isEditedInPlace(before, after) && isExplainedByLines(before, after)) return null
     read ??= createDocumentReader(maxSummarizedYaml)
     return documentChange(before, after, read)
   }
 }
 
+/**
+ * Lines cannot say which element of a list changed. That matters for a move, and for several new values of one name.
+ * Counters and times are exempt, because programs rewrite lists of them all day.
+ */
+function isExplainedByLines(before: string, after: string): boolean {
+  const { added, hasMoved } = changedLines(before, after)
+  const paths = added.filter(({ value }) => !counterOrTime.test(value ?? '')).map(({ path }) => path)
+  return !hasMoved && new Set(paths).size === paths.length
+}
+
+const counterOrTime = /^["']?-?\d+(\.\d+)?[a-z%]{0,2}["']?$|^["']?\d{4}-\d\d-\d\d/i
 const setting = /^(\s*(?:- )?[A-Za-z_][\w./-]*(?:: | *=)) *["']?([^\s"'[{|>&*!#][^"'#]*?)["']?\r?$/
 const maxInPlaceLength = 65_536
 const maxSettingLength = 500

@@ -1,6 +1,6 @@
 /** Formats one difference as a phrase, such as `image web: 1.4 → 1.5`, `replicas 3 → 5` or `label tier removed`. */
 import { groupBy } from '../../core/groupBy'
-import { changedLines } from '../../core/text/changedLines'
+import { changedLines, type TextLine } from '../../core/text/changedLines'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { isUndecodedName } from '../decode/undecoded'
 import { type Difference, type DocumentChange, reorderedSegment } from './differences'
@@ -83,12 +83,18 @@ export function jsonPhrase(difference: Difference): string {
 const maxFileLength = 65_536
 const maxDocumentPhrases = 3
 
+const repeated = (phrase: string, count: number) => (count === 1 ? phrase : `${phrase} (${count} times)`)
+
 /** The phrases for the changes inside a document. There is at least one. */
-export function documentPhrases({ found, hasOtherComments }: DocumentChange, phraseOf = jsonPhrase): string[] {
+export function documentPhrases(
+  { found, isPartial, hasOtherComments }: DocumentChange,
+  phraseOf = jsonPhrase,
+): string[] {
   if (found.length === 0) return [hasOtherComments ? 'only comments or the layout changed' : 'only the layout changed']
   // Hidden names can make phrases equal, and each of them is still a change.
   const equal = groupBy(found.map(phraseOf), (phrase) => phrase)
-  const phrases = [...equal].map(([phrase, { length }]) => (length === 1 ? phrase : `${phrase} (${length} times)`))
+  const phrases = [...equal].map(([phrase, { length }]) => repeated(phrase, length))
+  if (isPartial && phrases.length < found.length) phrases.push('possibly more')
   return hasOtherComments ? [...phrases, 'comments changed'] : phrases
 }
 
@@ -106,24 +112,30 @@ function documentPhrase({ document }: Difference): string | null {
 
 /** Names the changed settings of a text file. Other lines are only counted. */
 export function settingPhrases(before: string, after: string): string[] {
-  const { removed, added } = changedLines(before, after)
+  const { removed, added, omitsMoved } = changedLines(before, after)
   const [from, to] = [removed, added].map((lines) =>
     groupBy(
       lines.filter(({ value }) => value),
       ({ path }) => path,
     ),
   )
-  const phrases = [...new Set([...(to?.keys() ?? []), ...(from?.keys() ?? [])])].map((path) => {
+  const paths = new Set([...(to?.keys() ?? []), ...(from?.keys() ?? [])])
+  const phrases = [...paths].map((path) => {
     const [was = [], is = []] = [from?.get(path), to?.get(path)]
-    if (is.length === 0) return `${path} removed`
+    if (is.length === 0) return repeated(`${path} removed`, was.length)
     // An inline table or a comment is not the value of one setting.
     const isPlain = [...was, ...is].every(({ value }) => !/[\s{[]/.test(value ?? ''))
     const shown = isPlain && was.length <= 1 && is.length === 1 ? arrow(was[0]?.value, is[0]?.value) : null
-    return `${path} ${shown ?? (was.length === 0 ? 'added' : 'changed')}`
+    return repeated(`${path} ${shown ?? (was.length === 0 ? 'added' : 'changed')}`, Math.max(was.length, is.length))
   })
-  const others = Math.max(...[removed, added].map((lines) => lines.filter(({ value }) => value === null).length))
+  // A line without a value needs no count if it is the heading of a named setting.
+  const named = new Set(
+    [...paths].flatMap((path) => path.split('.').map((_, at, all) => all.slice(0, at + 1).join('.'))),
+  )
+  const isOther = ({ path, value }: TextLine) => value === null || (value === '' && !named.has(path))
+  const others = Math.max(...[removed, added].map((lines) => lines.filter(isOther).length))
   if (others > 0) phrases.push(`${others} ${others === 1 ? 'line' : 'lines'} changed`)
-  return phrases
+  return omitsMoved ? [...phrases, 'other lines moved'] : phrases
 }
 
 const containerLists = new Set(['containers', 'initContainers', 'ephemeralContainers'])

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { objectMessageSummary, plainMessageSummary } from '@/lib/applications/messageSummary'
 import { plainUpdate } from '@/lib/applications/plainSummary'
+import { createDocumentComparer } from '@/lib/kubernetes/describe/documentChange'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { writtenConfigMaps } from '../../support/history/writtenConfigMaps'
 import { runCli } from '../../support/product/runCli'
@@ -141,4 +142,52 @@ it.each([
 ])('withholds the values and the new names of a document from a message', (before, after, expected) => {
   expect(plainMessageSummary('/app/file', Buffer.from(before), Buffer.from(after))).toBe(expected)
   expect(objectMessageSummary(configMap(before), configMap(after))).toBe(`key file: ${expected}`)
+})
+
+const swapped = (text: string, one: string, other: string) =>
+  text.replace(new RegExp(`${one}|${other}`, 'g'), (found) => (found === one ? other : one))
+
+it('names a swap of access that an edit in place accompanies', async () => {
+  const { write, list } = await writtenConfigMaps()
+  const edited = swapped(fiveRoles, arn('admin'), arn('ci')).replace('username: viewer', 'username: reader')
+  for (const mapRoles of [fiveRoles, edited]) write('eksctl', 'aws-auth', { mapRoles })
+  const [{ summary }] = await list()
+  expect(summary).toMatch(/role\/(admin|ci)\].* more$/)
+  expect(summaryOf(fiveRoles, edited)).toMatch(/role\/(admin|ci)\]/)
+})
+
+it('names each of two replaced roles', () => {
+  const edited = fiveRoles.replace(arn('admin'), arn('eve')).replace(arn('ci'), arn('mallory'))
+  expect(summaryOf(fiveRoles, edited)).toMatch(/eve.*mallory|mallory.*eve/)
+})
+
+const padding = '# A text of this length is not compared as a whole.\n'.repeat(8)
+it.each([
+  ['allow = a\ndeny = b\npool = 5\n', 'deny = b\nallow = a\npool = 6\n', 'pool 5 → 6, other lines moved'],
+  ['host = a\nhost = b\n', 'host = c\nhost = d\n', 'host changed (2 times)'],
+  ['pool = 5\n', 'pool = 6\nproxy:\n', 'pool 5 → 6, 1 line changed'],
+  ['a = 1\nend\nb = 2\nend\n', 'c = 3\nend\na = 1\nend\nb = 2\nend\n', 'c unset → 3, 1 line changed'],
+])('omits no change of a file that is not parsed, from %j to %j', (before, after, expected) => {
+  expect(summaryOf(padding + before, padding + after)).toBe(expected)
+})
+
+it('says in a message that more than the named setting changed', () => {
+  const [before, after] = ['allow = a\ndeny = b\npool = 5\n', 'deny = b\nallow = a\npool = 6\n']
+  expect(objectMessageSummary(configMap(before), configMap(after))).toBe('key file: pool 5 → 6, other lines changed')
+})
+
+it('does not parse the times and counters that a program rewrites', () => {
+  const status = (second: number) =>
+    stringify({ groups: ['a', 'b'].map((name) => ({ name, probed: `2027-01-10T11:00:${second}Z` })) })
+  expect(createDocumentComparer()(status(10), status(20))).toBeNull()
+  expect(summaryOf(status(10), status(20))).toBe('groups.probed changed (2 times)')
+})
+
+it.each([
+  ['{ada: x}', '{ada: x, hunter: two}'],
+  ['{"ada": "x"}', '{ada: x, hunter: two}'],
+  ['[{name: ada}]', '[{name: ada}, {name: hunter}]'],
+  ['{"ada": 1}', '{"ada": 1, "hunter": 2, "b": 3, "c": 4, "d": 5, "e": 6}'],
+])('withholds the new names when the line %s becomes %s', (before, after) => {
+  expect(objectMessageSummary(configMap(before), configMap(after))).toMatch(/^key file(?!.*hunter)/)
 })
