@@ -12,6 +12,7 @@ import { unknownChange } from '../kubernetes/describe/unknownParts'
 import { compareFingerprints, readFingerprint } from '../kubernetes/redact/fingerprint'
 import { entriesSummary } from '../kubernetes/redact/secretEntries'
 import { type ComparedFields, comparedEntries, comparedFields, comparedValues, firstFields } from './comparedFields'
+import { withoutOwnerMarks } from './ownerMarks'
 import { plainUpdate } from './plainSummary'
 
 export interface ClusterSide {
@@ -21,8 +22,9 @@ export interface ClusterSide {
   /** The user-defined fields. Null for a non-Kubernetes value, and for an object that a controller generates. */
   readonly object: JsonObject | null
   readonly isObject: boolean
-  /** A key with a lease is a session or a lock, not configuration. */
   readonly isLeased: boolean
+  /** A leased key that is a lock, a session or a member, and so is not configuration. */
+  readonly isSession: boolean
   /** Helm's record of one revision of a release, which no other environment shares. */
   readonly isHelmRecord: boolean
 }
@@ -48,7 +50,7 @@ export function describeBetween(
     return { summary: described === null ? lease : `${lease}; ${described.summary}`, significance: 'spec' }
   }
   if (described === null) return null
-  if (sides.every(({ isLeased }) => isLeased)) return { ...described, significance: 'heartbeat' }
+  if (sides.every(({ isSession }) => isSession)) return { ...described, significance: 'heartbeat' }
   return sides.every(({ isHelmRecord }) => isHelmRecord) ? { ...described, significance: 'status' } : described
 }
 
@@ -65,7 +67,7 @@ function differenceOf(
   const unknown = before.value && after.value && !areComparable(before.value, after.value) ? unknownChange : null
   if (before.object !== null && after.object !== null) {
     const described = betweenObjects(environments, before.object, after.object)
-    return described === null || described === onlyNamespace ? (unknown ?? described) : described
+    return described === null || described.significance === 'status' ? (unknown ?? described) : described
   }
   const [isFirstGenerated, isSecondGenerated] = [before, after].map(
     ({ isObject, object }) => isObject && object === null,
@@ -80,6 +82,7 @@ function differenceOf(
 }
 
 const onlyNamespace = { summary: "differs only in the namespace's name", significance: 'status' } as const
+const onlyOwner = { summary: 'differs only in the name of what deploys it', significance: 'status' } as const
 const namespaceLabel = /^(meta\.helm\.sh\/release-namespace|kubernetes\.io\/metadata\.name)$/
 
 /**
@@ -111,10 +114,13 @@ function withNamespaceOf(environments: Environments, mine: unknown, theirs: unkn
 
 function betweenObjects(environments: Environments, before: JsonObject, after: JsonObject): Between | null {
   const named = withNamespaceOf(environments, before, after) as JsonObject
-  const difference = changeOfObject(named, after)
+  const difference = changeOfObject(...withoutOwnerMarks(named, after))
   const { desired, metadata } = difference
-  if (desired.length + metadata.length === 0)
+  if (desired.length + metadata.length === 0) {
+    const marks = changeOfObject(named, after).metadata
+    if (marks.length > 0) return { ...onlyOwner, ...comparedFields(marks) }
     return changeOfObject(before, named).desired.length > 0 ? onlyNamespace : null
+  }
   return {
     summary: (updateSummary(kindOf(after), difference, after, named) ?? 'differs').slice(0, 300),
     significance: desired.length > 0 ? 'spec' : 'metadata',
@@ -132,11 +138,12 @@ function betweenRedacted(environments: Environments, before: ClusterSide, after:
   const [old, now] = [readFingerprint(before.fingerprint), readFingerprint(after.fingerprint)]
   const kept = old.secret && now.secret && betweenObjects(environments, { ...old.secret }, { ...now.secret })
   if (compared !== 'changed') return kept
-  const summaries = [entriesSummary(old.entries, now.entries), kept?.summary].filter(Boolean)
-  const fields = [...comparedEntries(old.entries, now.entries), ...(kept?.fields ?? [])]
+  const edited = kept?.significance === 'status' ? null : kept
+  const summaries = [entriesSummary(old.entries, now.entries), edited?.summary].filter(Boolean)
+  const fields = [...comparedEntries(old.entries, now.entries), ...(edited?.fields ?? [])]
   return {
     summary: truncateSummary(summaries.join(', ')) || 'redacted values differ',
     significance: 'spec',
-    ...firstFields(fields, kept?.hasMoreFields),
+    ...firstFields(fields, edited?.hasMoreFields),
   }
 }

@@ -7,6 +7,10 @@ export const simplifiedDiffNote =
 export const incomparableNote =
   'It is unknown whether the redacted parts differ, because the fingerprint key or a redaction rule has changed in between.'
 
+/** Null if everything was compared. A part can be given more than once. */
+export const notComparedNote = (parts: readonly string[] = []): string | null =>
+  parts.length === 0 ? null : `Not compared: ${[...new Set(parts)].join(', and ')}. They are not recorded.`
+
 /** For two versions of which only one has a lease. */
 export const leaseNote = ({ before, after }: NonNullable<DiffResponse['lease']>): string =>
   after === null

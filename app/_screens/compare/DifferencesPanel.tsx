@@ -13,6 +13,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { EmptyState, FailedState, LoadingState, StaleNote } from '@/app/_ui/States'
 import { alwaysDiffers } from '@/lib/format/compareNoise'
+import { notComparedNote } from '@/lib/format/diffNotes'
 import { nearestRecordedPoint, pointInTimePhrase } from '../keys/pointInTime'
 import type { SelectedPoint } from '../keys/useSelectedPoint'
 import { compareColumns } from './compareColumns'
@@ -46,6 +47,7 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
   const item = names === undefined ? undefined : shown.find((one) => itemId(one) === chosen)
   const isEmpty = !query.isError && first !== undefined && shown.length === 0 && !more
   const isIncomplete = (hidden === 0 || names !== undefined) && first?.caveats.length !== 0
+  const unseen = notComparedIn(query)
   const hasRows = !query.isError && first !== undefined && shown.length > 0
   const paging = {
     label: 'Differences in key order',
@@ -105,17 +107,20 @@ export function DifferencesPanel(props: DifferencesPanelProps) {
           <EmptyState
             query={query}
             title={
-              hidden > 0
-                ? names
-                  ? 'The configuration is the same'
-                  : 'Only heartbeats and status differ'
-                : `The two ${names ? 'environments' : 'states'} are identical`
+              unseen !== null
+                ? 'The recorded configuration is the same'
+                : hidden > 0
+                  ? names
+                    ? 'The configuration is the same'
+                    : 'Only heartbeats and status differ'
+                  : `The two ${names ? 'environments' : 'states'} are identical`
             }
             {...(hidden === 0 ? {} : { action: { label: 'Show them', onAct: () => onNoise(true) } })}
           >
             {hidden === 0
               ? `${prefix === '' ? 'Every key' : `Every key under ${prefix}`} has equal content ${names === undefined ? 'at both times, regardless of changes in between' : 'in both, except for what controllers generate'}.`
               : `${plural(hidden, 'difference')} ${names ? alwaysDiffers : 'that do not affect configuration'}.`}
+            {unseen !== null && ` ${unseen}`}
           </EmptyState>
         )}
       </Panel>
@@ -152,7 +157,11 @@ function CompareError({ cluster, comparison: { query }, from, to }: DifferencesP
   )
 }
 
+const notComparedIn = ({ data }: KeyComparison['query']) =>
+  notComparedNote(data?.pages.flatMap((page) => page.notCompared ?? []))
+
 function Foot({ comparison: { query, items, more }, hidden }: { comparison: KeyComparison; hidden: number }) {
+  const unseen = notComparedIn(query)
   return (
     <>
       <span>
@@ -161,6 +170,7 @@ function Foot({ comparison: { query, items, more }, hidden }: { comparison: KeyC
           : 'All differences'}
         {hidden > 0 &&
           `, ${formatCount(hidden)} ${query.data?.pages[0]?.names ? 'expected' : 'heartbeat and status'} hidden`}
+        {unseen !== null && `. ${unseen}`}
       </span>
       {more && (
         <Button disabled={query.isFetching} onClick={() => void query.fetchNextPage()}>

@@ -1,6 +1,7 @@
 import type { CompareItem } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { alwaysDiffers, isNoise } from '../../format/compareNoise'
+import { notComparedNote } from '../../format/diffNotes'
 import { approximateDiffNote } from '../../format/pruned'
 import { shortSummary } from '../../format/shortSummary'
 import { plural } from '../../format/units'
@@ -74,10 +75,12 @@ export const compare = queryCommand(
     let isApproximate = false
     let isIncomplete = false
     let hiddenCount = 0
+    const notCompared: string[] = []
     const pages = allPages(async (page) => {
       const response = await source.request('compare', { ...parameters, ...page })
       // A key whose state was removed with the routine writes is listed as a difference.
       isIncomplete ||= response.caveats.some(({ kind }) => kind !== 'retention')
+      notCompared.push(...(response.notCompared ?? []))
       return response
     })
     for await (const items of pages) {
@@ -91,6 +94,8 @@ export const compare = queryCommand(
       terminal.note(
         `Hidden: ${plural(hiddenCount, 'difference')} ${isBetween ? alwaysDiffers : 'in status, heartbeats or other routine work'}. Use --all to show them.`,
       )
+    const unseen = notComparedNote(notCompared)
+    if (unseen !== null) terminal.note(unseen)
     if (isApproximate && !asJson) terminal.note(approximateDiffNote)
     return isSame && !isIncomplete ? 0 : 1
   },

@@ -1,7 +1,7 @@
 import type { ResponseOf } from '../../contract'
 import { hasCaveat } from '../../contract/plain'
 import { AppError } from '../../core/errors'
-import { documentNote, leaseNote, simplifiedDiffNote } from '../../format/diffNotes'
+import { documentNote, leaseNote, notComparedNote, simplifiedDiffNote } from '../../format/diffNotes'
 import type { UnifiedDiff } from '../../query/values/unifiedDiff'
 import { clusterOption } from '../chosenCluster'
 import { comparisonCodes } from '../comparisonCodes'
@@ -61,6 +61,8 @@ export const diff = queryCommand(
     const response = await source.request('diff', { ...keyName, ...range, cluster: name })
     const isComplete = response.caveats.length === 0 && !response.truncated && !response.incomparable
     const codeOf = (isSame: boolean) => (isSame && response.lease === undefined && isComplete ? 0 : 1)
+    const unseen = notComparedNote(response.notCompared)
+    if (unseen !== null) terminal.note(unseen)
     if (asJson) {
       await printJson(response)
       return codeOf(response.unified === '' && response.changes.length === 0)

@@ -317,12 +317,18 @@ const fieldChange = z.object({
   after: z.unknown().optional(),
 })
 
+export const notCompared = z
+  .array(z.string())
+  .optional()
+  .describe('Between two environments, the parts of redacted objects that are not recorded. They can differ unseen.')
+
 export const diffResponse = z.object({
   meant,
   from: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
   to: z.object({ revision: int64.nullable(), at: time.nullable(), exists: z.boolean() }),
   unified: z.string().describe('Unified diff of the formatted values, with three lines of context.'),
   incomparable: z.boolean().optional().describe('True if it is unknown whether the redacted parts differ.'),
+  notCompared,
   sealed: z.boolean().optional().describe('True if a side has a credential that is still sealed.'),
   lease: z
     .object({ before: leaseId.nullable(), after: leaseId.nullable() })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { atParam, clusterName, int64, keyFields, meant, pageParams, time } from '../api/common'
-import { changeOp, significance, uncertain } from './change'
+import { changeOp, notCompared, significance, uncertain } from './change'
 import { approximate } from './retention'
 
 /** Schemas for comparing the keyspace at two points in time, and for exporting it at one. */
@@ -83,6 +83,7 @@ export const compareResponse = z.object({
   meant,
   from: comparedPoint,
   to: comparedPoint,
+  notCompared,
   names: z
     .array(z.string())
     .length(2)

@@ -62,6 +62,9 @@ export function readFingerprint(stored: Uint8Array): ParsedFingerprint {
   return { whole, keyTag, secret, entries: readEntries(rest), encryption: readEncryption(rest) }
 }
 
+/** The part that equal content shares in any namespace, in hex. */
+export const contentFingerprintOf = (stored: Uint8Array): string => Buffer.from(stored).toString('hex', 0, hmacBytes)
+
 const keyTagOf = (stored: Uint8Array) =>
   stored[digestBytes] === tagSection
     ? Buffer.from(stored).toString('hex', digestBytes + 1, digestBytes + 1 + tagBytes)

@@ -12,6 +12,7 @@ import { recordedIn } from '../../history/common/recordedScope'
 import { type ResolvedPoint, resolveCoveredPoint } from '../../history/common/resolvePoint'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import { requireCertain } from '../../history/common/uncertainty'
+import { notComparedOf } from '../../history/values/redactedCopies'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ClusterRow, KeyAtRow, ValueRow } from '../../store/store'
@@ -19,6 +20,7 @@ import { readsKeysAt } from '../caveats/reads'
 import { readRow } from '../restore/exportTarget'
 import type { Environment } from '../values/counterparts'
 import { userSpecifiedFields } from '../values/withoutServerFields'
+import { isSession } from './isSession'
 
 /**
  * Compares two environments, each at its own point in history, by merging their keys in key order. UIDs, addresses and
@@ -62,6 +64,7 @@ export async function compareEnvironments(
   const to: Side = await resolveSide(second, input.with ?? input.cluster, 'to', 2)
   const inScope = [from, to].map(({ cluster, point }) => recordedIn(scope, cluster, [point.epoch]))
   const items: CompareItem[] = []
+  const notCompared = new Set<string>()
   let afterKey: Uint8Array | null = cursor === null ? null : Buffer.from(cursor[4], 'base64url')
   let examined = 0
   let ended = false
@@ -81,7 +84,7 @@ export async function compareEnvironments(
       }
       const keys = [pair.key, to.keyFor(pair.key)] as const
       const isRecorded = keys.every((key, side) => inScope[side]?.(key))
-      const item = isRecorded ? await itemOf(scope, [from, to], keys, pair, input.app) : null
+      const item = isRecorded ? await itemOf(scope, [from, to], keys, pair, input.app, notCompared) : null
       if (item !== null) items.push(item)
       afterKey = pair.key
       examined++
@@ -94,6 +97,7 @@ export async function compareEnvironments(
     to: await pointItem(scope, to),
     names: [from.name, to.name],
     items,
+    ...(notCompared.size > 0 && { notCompared: [...notCompared] }),
     nextCursor:
       ended || afterKey === null
         ? null
@@ -167,12 +171,14 @@ export function pairByKey(
   return { pairs: [...pairs.values()].sort((a, b) => Buffer.compare(a.key, b.key)), isLastBatch: bound === null }
 }
 
+/** Adds to `notCompared` what it cannot know about the pair. */
 async function itemOf(
   scope: Scope,
   sides: readonly [Side, Side],
   keys: readonly [Uint8Array, Uint8Array],
   pair: Pair,
   app: string | undefined,
+  notCompared: Set<string>,
 ): Promise<CompareItem | null> {
   if (sides.some(({ cluster }) => isShortLivedResource(pair.key, kubernetesPrefixesOf(scope, cluster)))) return null
   const [before, after] = await Promise.all(
@@ -186,7 +192,12 @@ async function itemOf(
   if (app !== undefined && !isUnknown && ![before, after].some((row) => row && isOfApp(row, app))) return null
   const key = keys[pair.from === undefined ? 1 : 0]
   const named = before ?? after ?? parseKey(key, kubernetesPrefixesOf(scope, sides[0].cluster))
-  const described = isUnknown ? unknownDifference : describeBetween(sides, sideOf(before), sideOf(after))
+  const unseen = notComparedOf(before, after)
+  if (unseen !== null) notCompared.add(unseen)
+  const isInBoth = before !== null && after !== null
+  const described = isUnknown
+    ? unknownDifference
+    : describeBetween(sides, sideOf(sides[0], before, isInBoth), sideOf(sides[1], after, isInBoth))
   if (described === null) return null
   return {
     ...keyFieldsOf(key),
@@ -209,7 +220,7 @@ export const unknownDifference = {
   significance: 'spec',
 } as const
 
-function sideOf(row: ValueRow | null | undefined) {
+function sideOf({ cluster }: Side, row: ValueRow | null | undefined, isInBoth: boolean) {
   if (row == null) return null
   const object = recordedObject(row)
   return {
@@ -218,6 +229,7 @@ function sideOf(row: ValueRow | null | undefined) {
     object: object && userSpecifiedFields(object),
     isObject: object !== null,
     isLeased: row.leaseId !== 0n,
+    isSession: isSession(cluster, row, isInBoth),
     isHelmRecord: row.resource === 'secrets' && (row.name?.startsWith(releasePrefix) ?? false),
   }
 }

@@ -11,6 +11,7 @@ import { kubernetesPrefixesOf } from '../../history/common/kubernetesPrefixes'
 import { clusterOf, type Scope } from '../../history/common/scope'
 import { comparableVersions } from '../../history/values/comparableVersions'
 import { leaseDifference } from '../../history/values/leaseDifference'
+import { notComparedOf, redactedCopies } from '../../history/values/redactedCopies'
 import { redactedEntries, redactedText } from '../../history/values/redactedText'
 import { stepLimit, structuralDiff } from '../../history/values/structuralDiff'
 import { plainText } from '../../kubernetes/decode/plainText'
@@ -73,8 +74,10 @@ async function compareVersions(scope: Scope, input: InputOf<'diff'>, isOnlyEdit:
       ? await unsealedSides(scope, { cluster, key, ...old }, { cluster: other ?? cluster, key: otherKey, ...now })
       : ([old.row, now.row] as const)
   const [from, to] = comparableVersions(...rows)
-  const before = sideOf(from, hidden)
-  const after = sideOf(to, hidden)
+  const copies = isElsewhere ? redactedCopies(from, to) : null
+  const before: Side = { ...sideOf(from, hidden), ...copies?.[0] }
+  const after: Side = { ...sideOf(to, hidden), ...copies?.[1] }
+  const notCompared = isElsewhere ? notComparedOf(from, to) : null
   const nameOf = ({ name }: ClusterRow, own: Uint8Array) =>
     other === null ? printKey(own) : `${name}:${printKey(own)}`
   const steps = stepsOf(before, after)
@@ -108,6 +111,7 @@ async function compareVersions(scope: Scope, input: InputOf<'diff'>, isOnlyEdit:
     ...(lease && { lease }),
     ...(rows.some((row) => row?.isSealed && row.op !== 'delete') && { sealed: true }),
     ...(to?.isIncomparable && { incomparable: true }),
+    ...(notCompared !== null && { notCompared: [notCompared] }),
     truncated,
   }
 }

@@ -15,12 +15,12 @@ export async function writtenConfigMaps(describerOptions: object = {}) {
   const [changes, requests]: [ChangeInput[], AuditRequest[]] = [[], []]
   let [revision, atMs] = [1, 1_700_000_000_000]
 
-  function put(path: string, value: Buffer, data = {}, isLive = true) {
+  function put(path: string, value: Buffer, data = {}, isLive = true, leaseId = 0n) {
     const [key, previous] = [Buffer.from(path), stored.get(path)?.value ?? null]
-    const event = { op: 'put', key, value, previous, created: previous === null, leaseId: 0n } as const
+    const event = { op: 'put', key, value, previous, created: previous === null, leaseId } as const
     const described = describer.describe({ ...event, previousFingerprint: null, observedMs: isLive ? atMs : null })
     stored.set(path, { data, value })
-    changes.push(change({ ...described, key, atMs, revision: BigInt(++revision) }))
+    changes.push(change({ ...described, key, atMs, leaseId, revision: BigInt(++revision) }))
     return String(revision)
   }
 

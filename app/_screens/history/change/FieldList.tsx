@@ -3,7 +3,7 @@
 import { useMemo, useState } from 'react'
 import { plural } from '@/app/_client/format'
 import type { DiffResponse } from '@/lib/contract'
-import { documentNote, incomparableNote, leaseNote } from '@/lib/format/diffNotes'
+import { documentNote, incomparableNote, leaseNote, notComparedNote } from '@/lib/format/diffNotes'
 import { DiffNotes } from '../object/DiffNotes'
 import { parseUnified } from '../object/prepareLines'
 import { HighlightedWords } from './HighlightedWords'
@@ -214,14 +214,13 @@ function Redacted({ diff }: { diff: DiffResponse }) {
           {before !== null && changed && <Removed parts={[{ text: `${before}, redacted`, changed: false }]} />}
           {after !== null && changed && <Added parts={[{ text: `${after}, redacted, changed`, changed: false }]} />}
           {!changed && (
-            <p>
-              {after ?? before}, redacted{!diff.incomparable && ', unchanged'}
-            </p>
+            <p>{[after ?? before, 'redacted', !diff.incomparable && 'unchanged'].filter(Boolean).join(', ')}</p>
           )}
         </div>
       </div>
       <p className="field-more dim">
-        Redacted values cannot be shown. Their lengths and keyed fingerprints show which ones changed.
+        Redacted values cannot be shown. Their lengths and keyed fingerprints show which ones changed.{' '}
+        {notComparedNote(diff.notCompared)}
       </p>
       {entries !== null && (
         <RedactedEntries entries={entries.filter(({ state }) => state !== 'equal' && state !== 'unknown')} />
