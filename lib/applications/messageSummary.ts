@@ -112,6 +112,6 @@ function settingsSummary(
     return `${withoutTokens(path)} ${(isClear && harmlessArrow(path, old, value)) || 'changed'}`
   })
   if (phrases.length === 0) return null
-  const hasOthers = omitsMoved || Math.max(removed.length, added.length) > phrases.length
+  const hasOthers = omitsMoved() || Math.max(removed.length, added.length) > phrases.length
   return joinPhrases(hasOthers ? [...phrases, 'other lines changed'] : phrases)
 }

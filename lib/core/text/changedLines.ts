@@ -71,10 +71,10 @@ function isInOrder(old: readonly TextLine[], fresh: readonly TextLine[]): boolea
 interface ChangedLines {
   readonly removed: TextLine[]
   readonly added: TextLine[]
-  /** Whether any lines changed their order. */
-  readonly hasMoved: boolean
+  /** Whether any lines changed their order. It is computed on demand, because searches do not need it. */
+  hasMoved(): boolean
   /** Whether `removed` and `added` leave out lines that moved. */
-  readonly omitsMoved: boolean
+  omitsMoved(): boolean
 }
 
 /** Finds the removed and the added lines in linear time. Moved lines are listed only if nothing else changed. */
@@ -84,8 +84,8 @@ export function changedLines(before: string, after: string): ChangedLines {
     lines.filter(({ text, path }, at) => text !== others[at]?.text || path !== others[at]?.path)
   const [from, to] = [differing(old, fresh), differing(fresh, old)]
   const [removed, added] = [without(from, to), without(to, from)]
-  const hasMoved = !isInOrder(old, fresh)
+  const hasMoved = () => !isInOrder(old, fresh)
   return removed.length + added.length > 0
     ? { removed, added, hasMoved, omitsMoved: hasMoved }
-    : { removed: from, added: to, hasMoved, omitsMoved: false }
+    : { removed: from, added: to, hasMoved, omitsMoved: () => false }
 }

@@ -38,7 +38,7 @@ export function createDocumentComparer(): (before: string, after: string) => Doc
 function isExplainedByLines(before: string, after: string): boolean {
   const { added, hasMoved } = changedLines(before, after)
   const paths = added.filter(({ value }) => !counterOrTime.test(value ?? '')).map(({ path }) => path)
-  return !hasMoved && new Set(paths).size === paths.length
+  return new Set(paths).size === paths.length && !hasMoved()
 }
 
 const counterOrTime = /^["']?-?\d+(\.\d+)?[a-z%]{0,2}["']?$|^["']?\d{4}-\d\d-\d\d/i

@@ -135,7 +135,7 @@ export function settingPhrases(before: string, after: string): string[] {
   const isOther = ({ path, value }: TextLine) => value === null || (value === '' && !named.has(path))
   const others = Math.max(...[removed, added].map((lines) => lines.filter(isOther).length))
   if (others > 0) phrases.push(`${others} ${others === 1 ? 'line' : 'lines'} changed`)
-  return omitsMoved ? [...phrases, 'other lines moved'] : phrases
+  return omitsMoved() ? [...phrases, 'other lines moved'] : phrases
 }
 
 const containerLists = new Set(['containers', 'initContainers', 'ephemeralContainers'])
