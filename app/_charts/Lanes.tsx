@@ -167,7 +167,11 @@ function LinkedName({ name, link }: { name: string; link: LaneLink | undefined }
   const prefix = link?.prefix ?? ''
   return (
     <a className="link" href={link?.href} aria-label={name}>
-      {prefix !== '' && <bdi>{prefix}</bdi>}
+      {prefix !== '' && (
+        <bdi className="lane-prefix">
+          <bdi dir="ltr">{prefix}</bdi>
+        </bdi>
+      )}
       <bdi>{name.slice(prefix.length)}</bdi>
     </a>
   )

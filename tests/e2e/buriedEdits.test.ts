@@ -35,3 +35,26 @@ it('lists the newest edits on the overview, and the series after them', async ()
   await panel.getByText(noisyEdits[3][1]).waitFor()
   expect(await panel.innerText()).toMatch(/payments\/provider.*legacy-search.*rate-limit.*new-basket.*keys created/s)
 })
+
+it('counts the edits without the series, as the overview does for the time that it has not loaded', async () => {
+  const totalOf = async (more: string) => {
+    const query = `from=2026-01-01T09:00:00Z&prefix=/jobs/&significance=spec,metadata${more}`
+    const { items } = await (await fetch(`${product.address}/api/v1/clusters/aged/change-times?${query}`)).json()
+    return items.reduce((sum, { changes = 1 }) => sum + changes, 0)
+  }
+  expect([await totalOf(''), await totalOf('&onlyUpdatesUnder=/jobs/results/')]).toEqual([4_001, 1])
+})
+
+it('shows the end of each key in a window of 1280 pixels', async () => {
+  const narrow = await browser.newPage({ viewport: { width: 1280, height: 900 } })
+  await narrow.goto(`${product.address}${noisyPaths.history}`)
+  await narrow.getByText(noisyEdits[0][1]).waitFor()
+  const cutOff = await narrow
+    .locator('.name-parts > :first-child')
+    .evaluateAll((names) =>
+      names.flatMap((one) =>
+        one.scrollWidth > one.clientWidth || one.scrollHeight > one.clientHeight + 1 ? one.textContent : [],
+      ),
+    )
+  expect(cutOff).toEqual([])
+})

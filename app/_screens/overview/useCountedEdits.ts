@@ -7,6 +7,7 @@ import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import type { Change, ResponseOf } from '@/lib/contract'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
+import { noiseToSkip } from '../history/log/noiseToSkip'
 import { busiestWriters, withoutDerived, withoutWriters } from './recentConfigChanges'
 
 const STEPS = 180
@@ -30,12 +31,13 @@ export function countedEditsOf(items: ResponseOf<'changeTimes'>['items'], span: 
   })
 }
 
-/** Counts the edits of the part of the range that the list has not loaded. It leaves out the writers of its noise. */
+/** Counts the edits of the part of the range that the list has not loaded. It leaves out its noise. */
 export function useCountedEdits(cluster: string, unloaded: TimeSpan | null, loaded: readonly Change[]) {
   const range = useRange()
   const stepMs = stepForSpan(spanMsOf(range), STEPS)
   const { fromMs = 0, toMs = 0 } = unloaded ?? {}
   const author = useMemo(() => withoutWriters(busiestWriters(loaded)), [loaded])
+  const noise = useMemo(() => noiseToSkip(loaded.filter(({ at }) => Date.parse(at) >= toMs)), [loaded, toMs])
   const { data, isError, isLoading } = useApi(
     'changeTimes',
     fromMs < toMs
@@ -45,6 +47,7 @@ export function useCountedEdits(cluster: string, unloaded: TimeSpan | null, load
           significance: ['spec', 'metadata'],
           resource: withoutDerived,
           author,
+          ...noise.params,
           step: `${stepMs}ms`,
         }
       : null,

@@ -569,7 +569,9 @@ export const endpoints = {
     clusterEndpoint(
       routes.changeTimes,
       'Count the matching changes by time and type',
-      changesQuery.omit({ order: true, limit: true, cursor: true }).extend({ step: durationParam.default('1m') }),
+      changesQuery
+        .omit({ order: true, limit: true, cursor: true })
+        .extend({ ...skipParams, step: durationParam.default('1m') }),
       changeTimesResponse,
     ),
   ),

@@ -72,7 +72,15 @@ it('fits the three charts of the overview into a laptop, and opens the diff of a
   const { at, revision } = items.find(({ summary }) => summary.includes('PAYMENTS_URL removed'))
   const range = [-5000, 5000].map((ms) => new Date(Date.parse(at) + ms).toISOString()).join('..')
   await page.goto(`${product.address}/c/demo/overview?range=${range}`)
-  await page.getByRole('link', { name: /^Edit at .*shop\/checkout-config/ }).click()
+  // A job's result can have the same time, and the mark is then a menu.
+  const edit = page.getByRole('link', { name: /^Edit at .*shop\/checkout-config/ })
+  const menus = page.getByRole('group', { name: 'Edits' }).getByRole('button', { name: /^\d+ edits from/ })
+  await edit.or(menus).first().waitFor()
+  if (await edit.isVisible()) await edit.click()
+  else {
+    await menus.first().click()
+    await page.getByRole('menuitem', { name: /shop\/checkout-config/ }).click()
+  }
   await page.waitForURL((url) => url.searchParams.get('to') === revision)
   await page.locator('.diff').getByText('PAYMENT_URL').first().waitFor()
   expect(errors).toEqual([])

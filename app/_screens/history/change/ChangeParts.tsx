@@ -38,7 +38,7 @@ export function ObjectName({
   )
 }
 
-/** In a table, a long name is cut off, and the namespace moves to a second line instead. */
+/** In a table, a long name wraps, and the namespace moves to a line of its own. */
 export function NameParts({ kind, name, where }: ObjectNameParts) {
   return (
     <span className="name-parts">
