@@ -144,7 +144,7 @@ describe('time', () => {
       param(page, 'range')
         .split('..')
         .map((time) => new Date(time).toISOString().slice(11, 16))
-    const picker = page.getByRole('button', { name: '26 Oct 02:45 GMT+2 to 26 Oct 02:15 GMT+1' })
+    const picker = page.getByRole('button', { name: '26 Oct 2025 02:45 GMT+2 to 26 Oct 2025 02:15 GMT+1' })
     const apply = page.getByRole('button', { name: 'Apply' })
     await page.getByRole('img', { name: 'Recording starts after this range' }).first().waitFor()
     expect(await page.getByRole('img', { name: 'Recording starts here' }).count()).toBe(0)

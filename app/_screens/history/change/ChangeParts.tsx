@@ -1,4 +1,5 @@
 import { exactTimestamp } from '@/app/_client/format'
+import { Breakable } from '@/app/_ui/Breakable'
 import { Time } from '@/app/_ui/Figures'
 import { Summary } from '@/app/_ui/Summary'
 import type { Change } from '@/lib/contract'
@@ -44,7 +45,9 @@ export function NameParts({ kind, name, where }: ObjectNameParts) {
     <span className="name-parts">
       <span>
         {kind && <span className="dim">{kind} </span>}
-        <b className={kind === null ? 'mono' : undefined}>{name}</b>
+        <b className={kind === null ? 'mono' : undefined}>
+          <Breakable text={name} at={/(?<=.\/)/} />
+        </b>
       </span>
       {where !== null && (
         <>

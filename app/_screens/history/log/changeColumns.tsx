@@ -88,7 +88,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     id: 'object',
     narrow: 'title',
     head: 'Object',
-    width: 'minmax(150px, 2.4fr)',
+    width: 'minmax(150px, 2.8fr)',
     cell: (change) => (
       <>
         <ObjectName change={change} />

@@ -1,8 +1,9 @@
 'use client'
 
-import { Fragment, useMemo } from 'react'
+import { useMemo } from 'react'
 import { formatCount, formatDuration } from '@/app/_client/format'
 import { useSharedSearch } from '@/app/_client/useUrlState'
+import { Breakable } from '@/app/_ui/Breakable'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -201,22 +202,11 @@ function Failures({ rollout }: { rollout: Rollout }) {
   return (
     <>
       <span className="tone-warn rollout-failed">
-        <Breakable text={summary} />
+        <Breakable text={summary} at={/(?<=[a-z])(?=[A-Z])/} />
       </span>
       <small title={rollout.failures.map(({ object, reason }) => `${object}: ${reason}`).join('\n')}>
         {first?.object}
       </small>
     </>
   )
-}
-
-/** Allows line breaks between the words of a name such as CrashLoopBackOff. */
-function Breakable({ text }: { text: string }) {
-  const parts = text.split(/(?<=[a-z])(?=[A-Z])/)
-  return parts.map((part, index) => (
-    <Fragment key={index}>
-      {index > 0 && <wbr />}
-      {part}
-    </Fragment>
-  ))
 }
