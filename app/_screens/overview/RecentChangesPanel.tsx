@@ -148,7 +148,8 @@ function ChangeList({
 function ObjectName(props: RecentChange & { cluster: string; isMinimum: boolean }) {
   const { cluster, change, times, group, isMinimum } = props
   const parts = group && groupNameParts(group)
-  const count = group === undefined && times > 1 ? `${isMinimum ? 'at least ' : ''}${formatCount(times)} changes` : null
+  const count =
+    group === undefined && times > 1 ? `latest of ${isMinimum ? 'at least ' : ''}${formatCount(times)} changes` : null
   const where = [parts?.where ?? change.namespace, count].filter((part) => part !== null).join(', ')
   const { kind, name } = parts ?? editNameParts(change)
   const href = editHref(cluster, group ?? { kind: 'change', change, changes: [change] })

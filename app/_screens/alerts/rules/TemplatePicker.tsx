@@ -24,7 +24,7 @@ export function TemplatePicker({ cluster, draft, change }: FieldProps & { cluste
     >
       <div className="rule-templates">
         {templates
-          .filter(({ condition }) => hasKubernetes || !needsKubernetes(condition.measure))
+          .filter(({ id, condition }) => (hasKubernetes ? id !== 'key-edited' : !needsKubernetes(condition.measure)))
           .map(({ id, title, hint, condition }) => (
             <button key={id} type="button" aria-pressed={id === current?.id} onClick={() => change(condition)}>
               <b>{title}</b>

@@ -110,6 +110,13 @@ export const templates = [
     condition: eachChangeCondition({ people: true, significances: [...significancesOfPeople] }),
   },
   {
+    // Without Kubernetes, no write has an author, so this takes the place of the templates above.
+    id: 'key-edited',
+    title: 'Key edited',
+    hint: 'A key was created, changed or deleted. Sessions and marked prefixes do not count.',
+    condition: eachChangeCondition({ significances: ['spec', 'metadata'] }),
+  },
+  {
     id: 'workload',
     title: 'Workload not converged',
     hint: 'Actual state differs from desired.',
@@ -150,7 +157,10 @@ export function needsKubernetes(node: AlertMeasure | AlertExpression): boolean {
 
 function subjectOf(measure: AlertMeasure): string | undefined {
   if (measure.kind === 'state') return churnOf(measure) ? 'leader-changes' : measure.state
-  if (measure.kind === 'changes') return measure.where.people ? 'people' : measure.where.resources?.join()
+  if (measure.kind === 'changes') {
+    const { people, resources, significances } = measure.where
+    return people ? 'people' : (resources ?? significances)?.join()
+  }
   return measure.kind === 'metric' ? measure.metric : undefined
 }
 

@@ -32,7 +32,7 @@ const effects = {
   automation:
     'Its changes are left out of People, the changes by people in the summary, and Drift. An export of People or of edits follows the list, and names the mark. Rollbacks do not change.',
   notConfiguration:
-    'Its writes are left out of History, the overview and the summary. Show noise, a search and exports still have them. Rollbacks do not change.',
+    'All its writes, including edits by hand, are left out of History, the overview and the summary. Show noise, a search and exports still have them. Rollbacks do not change.',
 }
 
 /** Says what a mark changes, and sets or removes it. For a cluster from a file, it shows the lines instead. */

@@ -1,7 +1,7 @@
 import type { QueryParams } from '@/app/_client/api'
 import { showLine } from '@/app/_client/keyName'
 import type { Cluster } from '@/lib/contract'
-import { prefixesLeftOut } from '@/lib/contract/plain'
+import { prefixesLeftOut, screenHref } from '@/lib/contract/plain'
 
 interface MarkedNoteProps {
   readonly clusters: readonly (Cluster | undefined)[]
@@ -22,6 +22,11 @@ export function MarkedNote({ clusters, params, onShow }: MarkedNoteProps) {
         <button type="button" className="link" onClick={onShow}>
           Show
         </button>
+      )}{' '}
+      {clusters.length === 1 && clusters[0] && (
+        <a className="link" href={screenHref(clusters[0].name, 'settings', {})}>
+          Manage marks
+        </a>
       )}
     </p>
   )
