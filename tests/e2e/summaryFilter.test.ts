@@ -38,8 +38,12 @@ it('lists and copies only the events of the clusters that need attention', async
   await expect.poll(listed).toEqual(['left-out', 'listed'])
   expect(keysIn(await copied())).toEqual(['left-out', 'listed'])
 
+  // The version of both clusters fails a check. A range that ended a minute ago has no checks.
+  const range = [-600_000, 0].map((ms) => new Date(Date.now() + ms).toISOString()).join('..')
+  const endMs = Date.now()
   await broken.members[0].stop()
-  await page.goto(`${product.address}/clusters?need=1`)
+  await until('the range to be past', () => Date.now() > endMs + 61_000)
+  await page.goto(`${product.address}/clusters?need=1&range=${range}`)
   await expect.poll(listed).toEqual(['listed'])
   const text = await copied()
   expect(keysIn(text)).toEqual(['listed'])

@@ -30,6 +30,7 @@ const exceptions = {
     'alertHistory',
     'alertRules',
     'backups',
+    'previewCorrection',
     'recordCosts',
     'redaction',
     'retention',

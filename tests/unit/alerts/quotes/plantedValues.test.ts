@@ -129,6 +129,7 @@ it('has the words that format 19 stored, and omits a value once it has expired',
   })
   // A title now has the rule's title instead of its identifier.
   const withTitles = withRouteIds.replace(/(?<=prod: )\w+(?=: (at least )?\d+ changes by)/g, ruleTitle)
+  const reworded = withTitles.replaceAll('unschedulable unset → true', 'cordoned')
   // Format 19 did not have this rule, this sentence of a runbook, or these words for a missing author or contact.
   const isOld = (one) => !/access to etcd was widened/.test(textOf(one))
   const asThen = (value) =>
@@ -157,7 +158,7 @@ it('has the words that format 19 stored, and omits a value once it has expired',
     const timeless = texts.map((text) => text.replace(/\(\S+ UTC\)|\d+(?= copies)|(?<=converged for) .*/g, ''))
     return { exact, texts: [...new Set(timeless)].sort() }
   }
-  expect(comparable(asThen(messages.filter(isOld)))).toEqual(comparable(withTitles))
+  expect(comparable(asThen(messages.filter(isOld)))).toEqual(comparable(reworded))
   const shown = quoting(planted.reader, planted.nowMs())
   const textsOf = (alerts) =>
     alerts
