@@ -92,6 +92,16 @@ async function observe(podCount: RegExp, lastEdits: () => Promise<unknown>): Pro
   await plane.startComponents()
 }
 
+/** An API server can end a watch before the last deletions, which leaves a gap back to the write before them. */
+async function deleteDefinition(plural: string, group: string): Promise<void> {
+  await kubectl(`delete ${plural}.${group} --all -A`)
+  await until(`the deletion of the ${plural}`, async () => {
+    const keys = `${product.address}/api/v1/clusters/kubeconfig/keys?prefix=/registry/${group}/${plural}/`
+    return (await (await fetch(keys)).json()).items?.length === 0
+  })
+  await kubectl(`delete crd ${plural}.${group}`)
+}
+
 beforeAll(async () => {
   plane = await startControlPlane({ withScheduler: true })
   chmodSync(plane.kubeconfig, 0o600)
@@ -140,13 +150,14 @@ beforeAll(async () => {
   })
 
   await helm('uninstall alertmanager -n shop')
-  await kubectl('delete crd gadgets.example.com')
+  await deleteDefinition('gadgets', 'example.com')
   await kubectl('delete widget bare -n shop')
   await kubectl('scale deploy podinfo -n shop --replicas=3')
   await observe(/podinfo/, () => kubectl('delete pod evicted completed -n shop --force'))
 
   await helm('uninstall podinfo -n shop')
-  await kubectl('delete crd --all')
+  await deleteDefinition('widgets', 'example.com')
+  await deleteDefinition('sealedsecrets', 'bitnami.com')
   await kubectl('delete pods --all -A --force --wait=false')
   await kubectl('delete nodes --all')
   await plane.etcd.etcdctl('snapshot', 'save', file('backup.db'))

@@ -95,7 +95,7 @@ const maintenanceOf = ({ folder }: Bench): Record<string, (database: BusyDatabas
 /** Prints each time to the standard error, slowest first, and returns the figures that sum them up. */
 function requestFigures(title: string, large: Timed[][][], small: Timed[][]): Figure[] {
   const secondsOf = (all: Timed[][], name: string) =>
-    median(all.map((round) => round.find((one) => one.name === name)?.seconds ?? Number.NaN))
+    median(all.map((round) => round.find((one) => one.name === name)?.seconds ?? Number.NaN)) ?? Number.NaN
   const checkout = large.at(-1)
   const listed = checkout[0]
     .filter(({ failure }) => !failure)
