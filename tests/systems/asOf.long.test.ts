@@ -92,14 +92,17 @@ async function observe(podCount: RegExp, lastEdits: () => Promise<unknown>): Pro
   await plane.startComponents()
 }
 
-/** An API server can end a watch before the last deletions, which leaves a gap back to the write before them. */
-async function deleteDefinition(plural: string, group: string): Promise<void> {
-  await kubectl(`delete ${plural}.${group} --all -A`)
-  await until(`the deletion of the ${plural}`, async () => {
-    const keys = `${product.address}/api/v1/clusters/kubeconfig/keys?prefix=/registry/${group}/${plural}/`
-    return (await (await fetch(keys)).json()).items?.length === 0
+/**
+ * A restarted API server has dropped the changes of custom resources, so they are listed again. A deletion before that
+ * would have no revision, and `as-of` would rightly refuse the time since the resource's last write.
+ */
+async function untilWatched(plural: string, group: string): Promise<void> {
+  const before = await head()
+  await kubectl(`annotate ${plural}.${group} --all -A --overwrite touched=${before}`)
+  await until(`a write of the ${plural}`, async () => {
+    const changes = `${product.address}/api/v1/clusters/kubeconfig/changes?prefix=/registry/${group}/${plural}/&limit=1`
+    return Number((await (await fetch(changes)).json()).items?.[0]?.revision) > Number(before)
   })
-  await kubectl(`delete crd ${plural}.${group}`)
 }
 
 beforeAll(async () => {
@@ -150,14 +153,16 @@ beforeAll(async () => {
   })
 
   await helm('uninstall alertmanager -n shop')
-  await deleteDefinition('gadgets', 'example.com')
+  for (const plural of ['gadgets', 'widgets']) await untilWatched(plural, 'example.com')
+  await kubectl('delete crd gadgets.example.com')
   await kubectl('delete widget bare -n shop')
   await kubectl('scale deploy podinfo -n shop --replicas=3')
   await observe(/podinfo/, () => kubectl('delete pod evicted completed -n shop --force'))
 
   await helm('uninstall podinfo -n shop')
-  await deleteDefinition('widgets', 'example.com')
-  await deleteDefinition('sealedsecrets', 'bitnami.com')
+  await untilWatched('widgets', 'example.com')
+  await untilWatched('sealedsecrets', 'bitnami.com')
+  await kubectl('delete crd --all')
   await kubectl('delete pods --all -A --force --wait=false')
   await kubectl('delete nodes --all')
   await plane.etcd.etcdctl('snapshot', 'save', file('backup.db'))
