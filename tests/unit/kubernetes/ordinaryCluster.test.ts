@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag exhaustive
 
 import { describe, expect, it } from 'vitest'
 import { recentConfigChanges, withoutDerived } from '@/app/_screens/overview/recentConfigChanges'

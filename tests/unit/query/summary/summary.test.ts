@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag exhaustive
 
 import markdownIt from 'markdown-it'
 import { expect, it, onTestFinished } from 'vitest'
