@@ -105,7 +105,8 @@ export function prepareRows(
   ].sort((a, b) => middleOf(a) - middleOf(b))
   const hasValue = (at: number) => rows[at]?.values.some((value) => value !== null) === true
   return rows.flatMap((row, at) => {
-    const [startsLine, endsLine] = [!hasValue(at - 1), !hasValue(at + 1)]
+    const startsLine = !hasValue(at - 1)
+    const endsLine = !hasValue(at + 1)
     const share = scale.positionOf(row.toMs) - scale.positionOf(row.fromMs)
     // A line passes through the middle of each bucket, and reaches the outer edges of its first and last one.
     const hasEdges = hasValue(at) && share > (startsLine && endsLine ? MIN_BUCKET_SHARE : 0)
